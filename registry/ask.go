@@ -67,8 +67,8 @@ func ParseAsk(raw []byte) (*Ask, error) {
 	return a, nil
 }
 
-// Check returns nil if the registry of country may serve a at time now. inForce is the current record of a.Iss; only its Rotation
-// field is used. The error's kind is Invalid or Forbidden.
+// Check returns nil if the given country's registry may serve the Ask at the time now. inForce is the current record of a.Iss;
+// only its Rotation field is used. The error's kind is Invalid or Forbidden.
 func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
 	skew := int64(askSkew / time.Second)
 	switch {

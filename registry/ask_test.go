@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// An ask is a holder's signed request to read their own record. Its iat may be 60 seconds off in either direction.
+// An Ask is a holder's signed request to read their own record. Its iat may be 60 seconds off in either direction.
 func TestSignedReadRequestToleratesClockSkew(t *testing.T) {
 	t.Parallel()
 	now := start.Unix()
@@ -35,7 +35,7 @@ func TestSignedReadRequestToleratesClockSkew(t *testing.T) {
 
 // FuzzAsk signs arbitrary payloads, and checks that ParseAsk accepts only those with all required members.
 func FuzzAsk(f *testing.F) {
-	// The seeds are a valid ask, one with a list as aud, one of an unknown version, and one without iss.
+	// The seeds are a valid Ask and three invalid ones: with a list as "aud", with an unknown version, and without "iss".
 	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))
 	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":["de"],"iat":1}`))
 	f.Add([]byte(`{"v":2,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))

@@ -95,11 +95,11 @@ type Bounds struct {
 	Retention Days      `json:"retention,omitzero"` // how long the company may keep what it has read
 }
 
-// AccreditedUses returns the uses that appear in both of an organisation's records. inForce is the current record, and named is
-// the record that the last "active" status statement approved. Uses are compared with [Purpose.Equal]. Either record may be nil.
-// The result shares memory with inForce.
+// AccreditedUses returns the uses that appear in two versions of an organisation's record: the current one (inForce), and the one
+// that the last "active" status statement approved (named). Uses are compared with [Purpose.Equal]. Either record may be nil. The
+// result shares memory with inForce.
 //
-// It ignores the organisation's status: an accredited use is valid only while the status is OrgActive.
+// AccreditedUses ignores the organisation's status, although an accredited use is valid only while the status is OrgActive.
 func AccreditedUses(inForce, named *Record) []Purpose {
 	if inForce == nil || named == nil {
 		return nil

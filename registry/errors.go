@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Kind classifies an error. It is an error itself, so that callers can compare with errors.Is(err, kind). It is also the code in
-// an HTTP problem document, so client and server see the same kind. Package registry/wire maps kinds to HTTP statuses.
+// Kind classifies an error. A Kind is itself an error, so that callers can use errors.Is(err, kind). A Kind is also the code in
+// an HTTP problem document, so client and server see the same one. Package registry/wire maps kinds to HTTP statuses.
 type Kind = jws.Kind
 
 // The kinds of error.
@@ -42,13 +42,13 @@ type Error struct {
 	Endpoints  []string      // Misdirected: base URLs of the responsible country's nodes, if known
 	RetryAfter time.Duration // Quota, Unavailable: when to try again; 0 if unknown
 
-	// After or MinIndex is set on a Conflict if the request's cursor is not in the registry's history, as after a restore. The
+	// If a request's cursor is not in the registry's history, as after a restore, the Conflict error sets After or MinIndex. The
 	// value is the wire.Cursor to use instead, as text.
 	After    string // event stream: discard all events after this cursor, and resume from it
 	MinIndex string // for min_index: writes after this index are lost
 
-	// Lost is set on an Unverifiable error if a resolver got a valid proof from a restored registry, and that proof lacks a
-	// change that the resolver had verified earlier.
+	// Lost marks an Unverifiable error from a resolver that has detected a lost write: a restored registry sent a valid proof
+	// that lacks a change that the resolver had verified earlier.
 	Lost bool
 
 	// Cause optionally identifies the failure more precisely than Kind. Only its code crosses the network: see CauseCode.
@@ -67,8 +67,8 @@ func (e *Error) Unwrap() error { return e.Kind }
 // Is reports whether e.Cause matches target, for errors.Is.
 func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
-// CauseCode returns a stable code for why the request failed, such as "outcome-unknown" or "no-leader", or "". New codes may be
-// added, and an empty code rules out no cause.
+// CauseCode returns a stable code for why the request failed, such as "outcome-unknown" or "no-leader". New codes may be added.
+// An empty result means that the cause is unknown: it may still be one that has a code.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As supports errors.As for this module's internal cause codes in e.Cause. It matches no other target type.

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A wallet can use a Replay to predict a registry's responses. Here a thief changes a passport with its stolen second key, and
-// the holder undoes the change with the first key, which is kept at home.
+// A wallet can use a Replay to predict a registry's responses. Here a thief has stolen a passport's second key, and changes the
+// passport with it. The holder undoes the change with the first key, which is kept at home.
 func ExampleReplay() {
 	home, phone := newKey(), newKey()
 	policy := registry.DefaultPolicy("qm")

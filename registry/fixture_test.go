@@ -168,7 +168,7 @@ func decoys(n int) []Digest {
 	return ds
 }
 
-// passport returns a record with one grant key and the digests of ds. rotation names the rotation keys, strongest
+// passport returns a record with one grant key and the digests of ds. The rotation argument names the rotation keys, strongest
 // first, as in "a b".
 func passport(tb testing.TB, rotation string, ds ...Disclosure) *Record {
 	r := &Record{Kind: Passport, Keys: []Key{{ID: "grant-1", Key: key(tb, "grant-1").multikey(), Use: []Use{UseGrant}}}}

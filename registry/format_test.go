@@ -74,7 +74,8 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 		}
 	}
 
-	// signed signs an example with the named key. payload is the example's label. An empty kid defaults to the key's Multikey.
+	// The signed function signs the example whose label is payload, with the named key. An empty kid defaults to the key's
+	// Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {
@@ -136,7 +137,7 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 		t.Errorf("after the acceptance, the strand is %+v, want it accepted", a)
 	}
 
-	// A theft and its recovery.
+	// A thief changes the passport, and the holder undoes the change.
 	wantExample("theft name", string(submit(signed("phone", "", TypOperation, "theft payload"), "").Name))
 	wantExample("recovery name", string(submit(signed("paper", "", TypOperation, "recovery payload"), "").Name))
 	if ops := reg.Operations(o.ID); len(ops) != 3 || !ops[1].Undone || !reg.InForce(o.ID).Entitled(keys["new phone"].multikey()) {

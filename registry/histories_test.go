@@ -16,8 +16,8 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/histories anew")
 
-// history is a file in testdata/histories, which tests one rule with complete signed objects. In a file whose name begins with
-// valid, every step is accepted.
+// history is a file in testdata/histories. Each file tests one rule with complete signed objects. If the file's name begins with
+// "valid", every step is accepted.
 type history struct {
 	Rule           string       `json:"rule"`
 	Policy         string       `json:"policy"`         // the signed policy, in force from the beginning
@@ -151,7 +151,8 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 			e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
 	}
 
-	// Conflict needs a head, Misdirected a country and Quota a wait. No other kind may have them.
+	// A Conflict step must give a head, a Misdirected step a country, and a Quota step a wait. Other steps must give none of
+	// these.
 	if (st.Error == Conflict) != (st.Head != "") || (st.Error == Misdirected) != (st.Country != "") ||
 		(st.Error == Quota) != (st.RetryAfter > 0) {
 		t.Errorf("details do not fit the kind %s: head %q, country %q, retry after %d ms",
@@ -262,8 +263,8 @@ func snapshot(reg *memRegistry) map[ID]any {
 	return m
 }
 
-// wantRoundTrip checks that op, which was parsed from raw, encodes to raw again, and that ReplayOperation and ParseStored return
-// the same operation.
+// wantRoundTrip checks that encoding op reproduces raw, the bytes from which it was parsed. ReplayOperation and ParseStored must
+// return the same operation too.
 func wantRoundTrip(t testing.TB, op *Operation, raw []byte) {
 	t.Helper()
 	if !bytes.Equal(op.Bytes(), raw) {

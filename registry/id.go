@@ -54,8 +54,8 @@ func (o OpID) Digest() [32]byte {
 // OpIDOf returns the name with this digest. It is the inverse of OpID.Digest.
 func OpIDOf(digest [32]byte) OpID { return OpID(jws.FormatName(digest)) }
 
-// ID identifies a passport or an organisation: did:dcann:<country>:<suffix>, always 69 characters. Only the record, and not the
-// ID, says which of the two it is.
+// ID identifies a passport or an organisation: did:dcann:<country>:<suffix>, always 69 characters. The ID does not say which of
+// the two it identifies; only the record does.
 type ID string
 
 const (

@@ -26,8 +26,8 @@ type KeySpan struct {
 	Key  jws.Multikey `json:"key"`
 	From Millis       `json:"from"` // registry time at which it was first listed
 
-	// Until is the registry time at which the key was retired, or 0 while it is in use. For a stolen key, it is the declared time
-	// of the theft, or 0 if all its signatures are void.
+	// Until is the registry time at which the key was retired, or 0 while it is in use. For a stolen key, Until is the declared
+	// time of the theft, or 0 if all the key's signatures are void.
 	Until  Millis `json:"until,omitzero"`
 	Stolen bool   `json:"stolen,omitzero"`
 }
@@ -64,7 +64,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		}
 
 		for _, k := range listed {
-			if k.Retired == nil { // assume that it was removed; the next loop corrects that
+			if k.Retired == nil { // assume that o removes the key; the next loop corrects this if o lists it
 				ends[k.Key] = keyEnd{stolen: true}
 				removed[name{k.ID, k.Key}] = true
 			}
@@ -127,8 +127,8 @@ func (ring Keyring) At(t time.Time) Keyring {
 	})
 }
 
-// validBetween reports whether a signature made at some time between earliest and latest is valid. If the key's end falls within
-// that range, the signature is valid for a retired key, and invalid for a stolen key.
+// validBetween reports whether a signature made at some time between earliest and latest is valid. If s.Until falls within that
+// range, the signature is valid for a retired key, and invalid for a stolen key.
 func (s KeySpan) validBetween(latest, earliest Millis) bool {
 	if s.Stolen {
 		return latest < s.Until
@@ -140,7 +140,7 @@ func (s KeySpan) validBetween(latest, earliest Millis) bool {
 type Logged struct {
 	Time    Millis
 	Abroad  bool // the provider is foreign, so the proof of its keys may have been minutes old
-	Carried bool // imported in a move: Time is the arrival time, so only iat shows its age
+	Carried bool // imported in a move: Time is the arrival, so only iat dates the statement
 }
 
 // Logged describes how the acceptance a, of one of this passport's strands, entered the log. here is the country that logged it,
@@ -150,7 +150,8 @@ func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == t })}
 }
 
-// Counts reports whether the acceptance is valid: it is signed by a key of the ring that was valid when it was logged.
+// Counts reports whether the acceptance is valid. It must be signed by a key in the ring, and that key must have been valid when
+// the acceptance was logged.
 func (ring Keyring) Counts(a *Acceptance, logged Logged) bool {
 	latest := logged.Time
 	earliest := logged.Time

@@ -31,16 +31,16 @@ type Lineage struct {
 	Created Millis
 	Updated Millis // registry time of the head
 
-	// RecordSeq is the seq of the operation that contains the current record: the head or, if the head is a deactivation, the
-	// operation before it. An erased record has no current record.
+	// RecordSeq is the seq of the operation that contains the current record. That operation is the head, or the operation before
+	// it if the head is a deactivation. An erased record has no current record.
 	RecordSeq uint64
 
-	// Stack holds the operations that have not been undone, oldest first, without the create. Each new operation drops those that
-	// are older than the recovery window.
+	// Stack holds the operations that have not been undone, oldest first, without the create. Applying an operation drops the
+	// elements that are older than the recovery window.
 	Stack []EffectiveOperation
 
-	// Recent holds the operations that count towards quotas, oldest first. Each new operation drops those that are at least 24
-	// hours old.
+	// Recent holds the operations that count towards quotas, oldest first. Applying an operation drops the elements that are at
+	// least 24 hours old.
 	Recent []Counted
 
 	// Moves holds a passport's moves between countries, oldest first. An erased passport keeps only the last move.
@@ -98,9 +98,9 @@ func (v Verified) Next() Lineage { return v.next }
 // Undone returns the operations that this operation undoes, oldest first. It is empty unless the operation is a recover.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
-// Check validates op, a result of ParseOperation, against l, the lineage of its record. l is nil if there is no such record. The
-// checks run in the order given in registry/FORMAT.md, from HTTP status 421 on. The caller must detect duplicate operations
-// (status 200), after Home.Check and before Check. Check does no I/O except through env.
+// Check validates op, which must come from ParseOperation, against the lineage of its record. l is nil if there is no such
+// record. The checks run in the order of the list in registry/FORMAT.md, beginning at HTTP status 421. The caller must first call
+// Home.Check, then detect duplicate operations (status 200), and only then call Check. Check does no I/O except through env.
 //
 // The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature or Quota (with
 // RetryAfter). An error from env.RecordAt is returned unchanged.
@@ -197,8 +197,8 @@ func (l *Lineage) checkContinuation(op *Operation) error {
 	return nil
 }
 
-// extend checks that op's signer is authorised, and returns the lineage after op. It also returns the record that op is based on:
-// the current record or, for a recover, the record before the operations that it undoes.
+// extend checks that op's signer is authorised, and returns the lineage after op. It also returns the record that op is based on.
+// This is normally the current record. For a recover, it is the record before the undone operations.
 func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err error) {
 	if op.Act == Erase {
 		v.op = op
@@ -343,7 +343,7 @@ func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Effec
 }
 
 // outranked yields the operations on the stack that some key could undo, newest first. It ignores the recovery window. Undoing an
-// operation also undoes all later ones. That is impossible once the strongest key of the operation's base has signed any of them.
+// operation also undoes all later ones, so it is impossible once the base record's strongest key has signed any of them.
 func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	return func(yield func(*EffectiveOperation) bool) {
 		var signers []jws.Multikey // the signers of this and all later operations
@@ -394,9 +394,9 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	return nil
 }
 
-// checkRetired checks that no key's retirement time is in the future or differs from its retirement time in before. before is the
-// base record, or nil for a create. For a recover, it is the record before the undone operations, so that a thief cannot retire
-// the holder's keys permanently.
+// checkRetired checks that no key's retirement time is in the future or differs from the time in the base record, "before". The
+// base record is nil for a create. For a recover, it is the record that preceded the undone operations, so that a thief cannot
+// retire the holder's keys permanently.
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {

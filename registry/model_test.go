@@ -119,7 +119,7 @@ func rank(op *modelOp, signer string) int {
 	return noRank
 }
 
-// top returns the newest operation on the stack. The method last returns the newest accepted operation.
+// top returns the newest operation on the stack, whereas last() returns the newest accepted operation.
 func (r *modelRecord) top() *modelOp  { return r.stack[len(r.stack)-1] }
 func (r *modelRecord) last() *modelOp { return r.accepted[len(r.accepted)-1] }
 
@@ -131,7 +131,8 @@ func (r *modelRecord) inForce() *modelOp {
 	return r.top()
 }
 
-// stackIndex returns the index of undo on the stack. It returns 0 if undo is not there, or is the create.
+// stackIndex returns the stack index of the operation with the given ID. It returns 0 for the create, and for an operation that
+// is not on the stack.
 func (r *modelRecord) stackIndex(undo OpID) int {
 	return max(0, slices.IndexFunc(r.stack, func(o *modelOp) bool { return o.name == undo }))
 }
@@ -269,8 +270,8 @@ func (r *modelRecord) push(op *modelOp) {
 	r.dropUnreferenced(op.time)
 }
 
-// refundQuota removes the undone operation and all later ones from the quotas. Only three recovers a day get a refund, or six if
-// they leave nothing that can be undone.
+// refundQuota removes the undone operation and all later ones from the quotas. Only three recovers a day get a refund. The limit
+// is six for a recover that leaves no operation undoable.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {

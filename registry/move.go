@@ -27,7 +27,7 @@ type Move struct {
 	Seq     uint64 // seq of the transfer operation
 	To      Country
 	Closed  Millis // when the source closed the passport, in its registry time; 0 until then
-	Arrived Millis // arrival, in the destination's registry time; 0 until then, and always at the source
+	Arrived Millis // when it arrived, in the destination's registry time; 0 until then, and always 0 at the source
 }
 
 // LastMove returns the newest move, or the zero Move. l can be nil.
@@ -71,8 +71,8 @@ func (h Home) After(l *Lineage) Home {
 	}
 }
 
-// movesAfter returns the value of l.Moves after op. A pending transfer is dropped, because only a recover that undoes it can
-// follow it.
+// movesAfter returns the value of l.Moves after op. It drops a pending transfer, because the only operation that can follow a
+// transfer is a recover that undoes it.
 func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	switch moves := l.closedMoves(); {
 	case op.Act != Transfer:
@@ -117,7 +117,7 @@ type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
 	From Country `json:"from"` // the source country
-	Seal Digest  `json:"seal"` // the map root in the source's seal that proves the closing
+	Seal Digest  `json:"seal"` // the map root in the seal with which the source proves the closing
 	Iat  int64   `json:"iat"`
 }
 
@@ -127,8 +127,8 @@ func (c ArrivalContent) Sign(signer jws.Signer) (jws.Message, error) {
 	return signStatement(signer, string(signer.Public().Multikey()), TypArrival, c)
 }
 
-// Arrival is a holder's request that the destination registry accept a passport that the source registry has closed. It is
-// well-formed, but only CheckSigner reports whether its signature is valid. An Arrival is immutable.
+// Arrival is a holder's request that the destination registry accept a passport that the source registry has closed. An Arrival
+// is well-formed and immutable. Its signature is unverified until CheckSigner succeeds.
 type Arrival struct {
 	Statement
 	ArrivalContent
@@ -233,7 +233,7 @@ type Step struct {
 	Country Country
 	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
 	Seq     uint64    // seq of the operation, or of the move's transfer
-	Move    int       // index in Lineage.Moves of this step's move; for an operation, of the next move
+	Move    int       // index in Lineage.Moves of this step's move or, for an operation, of the next move
 }
 
 // Steps yields the history of a passport that is not erased, oldest first.

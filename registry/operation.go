@@ -59,7 +59,7 @@ type Operation struct {
 // errors precedence. The error's kind is TooLarge or Invalid.
 func ParseOperation(raw []byte) (*Operation, error) { return parseOperation(raw, parseMultikey) }
 
-// parseOperation is like ParseOperation, but parses public keys with keys.
+// parseOperation is like ParseOperation, but uses the given function to parse public keys.
 func parseOperation(raw []byte, keys parseKey) (*Operation, error) {
 	op, err := parse(raw)
 	if err != nil {
@@ -78,8 +78,8 @@ type parseKey func(jws.Multikey) (jws.PublicKey, error)
 func parseMultikey(k jws.Multikey) (jws.PublicKey, error) { return jws.ParseMultikey(string(k)) }
 
 // ReplayOperation parses an operation without checking its signature, its keys, or most values in its record and strands. Use it
-// for operations that were already checked, such as those in the Raft log or the state. For untrusted input, use it only to learn
-// which record the operation refers to, and then call ParseOperation. The error's kind is TooLarge or Invalid.
+// for operations that were already checked, such as those in the Raft log or the state. With untrusted input, use it only to find
+// the record's ID, and then call ParseOperation. The error's kind is TooLarge or Invalid.
 func ReplayOperation(raw []byte) (*Operation, error) { return parse(raw) }
 
 func parse(raw []byte) (*Operation, error) {

@@ -8,8 +8,8 @@ import (
 // OrgStatus is an organisation's accreditation status.
 type OrgStatus string
 
-// A new organisation is pending until a status statement makes it active. It is pending again while its identity differs from the
-// accredited one (see Record.SameIdentity). Revocation is final.
+// A new organisation is pending until a status statement makes it active. It becomes pending again whenever the identity in its
+// record differs from the accredited identity (see Record.SameIdentity). Revocation is final.
 const (
 	OrgPending   OrgStatus = "pending"
 	OrgActive    OrgStatus = "active"
@@ -24,13 +24,13 @@ type Accreditation struct {
 	Iat    int64
 	Reason string
 
-	// Seq is the seq of the operation that the last "active" statement approved. An active organisation is pending while its
-	// current record's identity differs from that operation's (see EffectiveStatus).
+	// Seq is the seq of the operation that the last "active" statement approved. If the identity in the current record differs
+	// from the identity in that operation, an active organisation is treated as pending (see EffectiveStatus).
 	Seq uint64
 }
 
 // EffectiveStatus derives an organisation's status from this accreditation and from the organisation's current record, inForce.
-// named is the record in operation a.Seq, or nil if the organisation was never active.
+// The argument "named" is the record in operation a.Seq, or nil if the organisation was never active.
 func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	switch {
 	case a.Status == OrgSuspended || a.Status == OrgRevoked:
@@ -152,8 +152,9 @@ type ProviderView struct {
 	Endpoints []Endpoint
 }
 
-// Withhold returns the reason to withhold a strand's endpoints, or "" to show them. accepted is nil if the provider has neither
-// accepted nor withdrawn. Reasons that concern the provider take precedence, because an unknown provider cannot accept anything.
+// Withhold returns the reason to withhold a strand's endpoints, or "" to show them. The argument "accepted" is nil if the
+// provider has neither accepted nor withdrawn. Reasons that concern the provider come before those that concern the acceptance,
+// because an unknown provider cannot accept anything.
 func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
 	switch {
 	case p.Foreign && accepted == nil:

@@ -21,7 +21,7 @@ type Policy struct {
 	Checkpoint     []string       `json:"checkpoint,omitempty"`  // the log's keys, as signed-note verifier keys
 	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h; less only on test networks
 	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // how far iat may be from the leader's clock
-	PerHour        int            `json:"operationsPerHour"`     // the three quotas apply per record
+	PerHour        int            `json:"operationsPerHour"`     // this quota and the next two apply per record
 	PerDay         int            `json:"operationsPerDay"`
 	Deactivations  int            `json:"deactivationsPerDay"`
 	Iat            int64          `json:"iat"`
@@ -54,7 +54,7 @@ func (p *Policy) Window() time.Duration { return time.Duration(p.RecoveryWindow)
 // let such a key revoke an organisation, raise an organisation's epoch or sign a policy. Verifiers treat it like any other
 // accreditation key.
 //
-// If all accreditation keys are listed in Service, none is restricted, because nobody could then sign the next policy.
+// If all accreditation keys are listed in Service, none is restricted, because otherwise nobody could sign the next policy.
 func (p *Policy) Restricts(key jws.Multikey) bool {
 	if !slices.Contains(p.Accreditation, key) || !slices.Contains(p.Service, key) {
 		return false
@@ -75,7 +75,7 @@ func (p *Policy) Sign(signer jws.Signer) (jws.Message, error) {
 	return jws.Sign(signer, string(signer.Public().Multikey()), TypPolicy, payload)
 }
 
-// SignedPolicy is a well-formed signed policy. Only Check reports whether its signature is valid. A SignedPolicy is immutable.
+// SignedPolicy is a well-formed signed policy, and is immutable. Its signature may be invalid: call Check to find out.
 type SignedPolicy struct {
 	Statement
 	Policy
@@ -116,16 +116,17 @@ func (p *SignedPolicy) Check(current *Policy) error {
 }
 
 // CheckSuccession is like Check, for the first policy of a new operator whom the root zone's board has appointed. The signer must
-// be an accreditation key of p instead of current. The caller must check that the board has named the signer.
+// be one of p's own accreditation keys, not one of the current policy's. The caller must check that the board has named the
+// signer.
 func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 	given := *current
 	given.Accreditation = p.Accreditation
 	return p.Check(&given)
 }
 
-// CheckAgain checks a resubmission of a policy that was accepted earlier. It verifies the signature, which p.Name does not cover.
-// It does not check the signer, which was authorised when the policy was accepted. inForce is the current policy version. The
-// error's kind is Invalid, BadSignature, or Conflict if p is not that version.
+// CheckAgain checks a resubmission of a policy that was accepted earlier. It verifies the signature, because p.Name is a hash of
+// the content only. It does not check the signer, which was authorised when the policy was accepted. inForce is the current
+// policy version. The error's kind is Invalid, BadSignature, or Conflict if p is not that version.
 func (p *SignedPolicy) CheckAgain(inForce uint64) error {
 	if p.signature == nil && p.Version != inForce {
 		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force; "+

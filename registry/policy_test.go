@@ -14,8 +14,8 @@ func signedPolicy(t *testing.T, p *Policy, signer string) []byte {
 	return []byte(must(jws.Sign(k, string(k.multikey()), TypPolicy, must(encodeJSON(p))(t)))(t).Compact())
 }
 
-// A policy must have the next version and the same country, and be signed by an accreditation key of the current policy.
-// Version 1 is signed by a key that it lists itself.
+// A policy must have the next version and the same country, and be signed by an accreditation key of the current policy. The
+// first policy is signed by one of its own accreditation keys.
 func TestNewPolicyMustFollowFromCurrentOne(t *testing.T) {
 	t.Parallel()
 	first := policy(t, "fr") // version 1, with the accreditation key named "registry"
@@ -86,8 +86,8 @@ func TestNewPolicyMustFollowFromCurrentOne(t *testing.T) {
 	}
 }
 
-// Each case makes one setting of a valid policy invalid. ParsePolicy and Sign must both refuse the result. RecoveryWindow
-// is in seconds. It starts at 72 hours, the minimum outside test countries such as qm.
+// Each case makes one setting of a valid policy invalid. ParsePolicy and Sign must both refuse the result. RecoveryWindow is in
+// seconds. The valid policy has 72 hours, which is the minimum except in test countries such as qm.
 func TestMalformedPolicyIsRefused(t *testing.T) {
 	t.Parallel()
 	cases := map[string]func(*Policy){

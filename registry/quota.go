@@ -9,7 +9,7 @@ import (
 )
 
 // refundsPerDay is how many recover operations per day refund the quota of the operations that they undo. Without a limit, two
-// keys could grow a history indefinitely. The limit is doubled for a recover after which nothing can be undone, because a thief
+// keys could grow a history indefinitely. The limit is doubled if the recover leaves no operation undoable, because a thief
 // cannot sign such a recover.
 const refundsPerDay = 3
 
@@ -21,7 +21,7 @@ type Counted struct {
 }
 
 // count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. Two types of operation are exempt. A recover is
-// exempt because only a still stronger key can undo it, and an erase because nothing can follow it.
+// exempt because only a key stronger than its signer can undo it. An erase is exempt because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
@@ -55,8 +55,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund removes from the quotas all operations from the given time on, because this recover or an earlier one has undone them. l
-// is the lineage after the recover.
+// refund refunds the quota of the operations from the given time on. They have all been undone, by this recover or an earlier
+// one. The receiver is the lineage after the recover.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {
@@ -73,7 +73,7 @@ func (l *Lineage) refund(since Millis, env Env) {
 
 	var kept []Counted
 	for _, c := range l.Recent {
-		if c.Time >= since && c.Act == Deactivate { // not fully refunded, because only undone deactivations can be repeated
+		if c.Time >= since && c.Act == Deactivate { // still counts as a deactivation, or that quota could never be reached
 			c.Undone = true
 		}
 		neverRefunded := c.Act == Recover || c.Act == Create
@@ -84,8 +84,8 @@ func (l *Lineage) refund(since Millis, env Env) {
 	l.Recent = append(kept, Counted{Time: env.Now, Act: Recover})
 }
 
-// wait returns the time until fewer than limit recent operations are younger than period, or 0 if that is already the case. It
-// considers only the operations for which counts returns true.
+// wait returns the time until the number of operations in the last period falls below limit, or 0 if it is already below. It
+// considers only the operations that the counts function selects.
 func (l *Lineage) wait(now Millis, period time.Duration, limit int, counts func(Counted) bool) time.Duration {
 	seen := 0
 	for _, c := range slices.Backward(l.Recent) {

@@ -49,8 +49,8 @@ type randomHistory struct {
 	strands []Disclosure
 }
 
-// keyNames is short, so that the same keys are often drawn again. IDs collide too: two strands have the ID "x", which a key may
-// also have.
+// keyNames is short, so that the same keys are often drawn again. The test's IDs collide too: two strands have the ID "x", and a
+// key may have that ID as well.
 var keyNames = []string{"a", "b", "c", "d"}
 
 func newRandomHistory(tb testing.TB) *randomHistory {
@@ -75,7 +75,7 @@ func newRandomHistory(tb testing.TB) *randomHistory {
 	return p
 }
 
-// mostly returns usual seven times out of eight, and otherwise one of others.
+// mostly returns the usual value seven times out of eight, and otherwise one of the other values.
 func mostly[T any](t *rapid.T, label string, usual T, others ...T) T {
 	if seldom(t, label+" unusual") {
 		return rapid.SampledFrom(others).Draw(t, label)
@@ -338,7 +338,7 @@ func (p *randomHistory) compare(t *rapid.T) {
 			t.Fatalf("got lineage %+v, but the model has status %s and head %+v", l, status, r.last())
 		}
 
-		// The deadlines for undoing must agree, unless both have passed.
+		// The real undo deadline must equal the model's, unless both have passed.
 		if final, _ := l.FinalAt(DefaultRecoveryWindow); final != r.finalAt(p.now) && max(final, r.finalAt(p.now)) >= p.now {
 			t.Fatalf("final at %d: the model says %d, at %d", final, r.finalAt(p.now), p.now)
 		}
@@ -358,7 +358,7 @@ func (p *randomHistory) compare(t *rapid.T) {
 			t.Fatalf("in force is %d %s: the model says %d %s", l.RecordSeq, got, r.inForce().Seq, want)
 		}
 
-		// An operation is marked as undone exactly if it is not on the model's stack.
+		// An operation must be marked as undone if and only if it is missing from the model's stack.
 		inEffect := make(map[OpID]bool)
 		for _, o := range r.stack {
 			inEffect[o.name] = true

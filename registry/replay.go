@@ -58,9 +58,9 @@ func NewReplay(p *Policy) *Replay {
 	}
 }
 
-// ReplayPast returns an empty history for replaying objects that the registry of country has already accepted. p is the current
-// policy, whose limits may differ from those at the time. The history therefore does not enforce quotas or clock skew, and does
-// not compare strand IDs with stored disclosures.
+// ReplayPast returns an empty history for replaying objects that the country's registry has already accepted. The current policy,
+// p, may have other limits than the policy under which they were accepted. The history therefore does not enforce quotas or clock
+// skew, and does not compare strand IDs with stored disclosures.
 func ReplayPast(country Country, p Policy) *Replay {
 	p.Country = country
 	r := NewReplay(nil)
@@ -144,7 +144,7 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	v, err = r.lineage.Check(op, Env{ // a past history may move to any cluster version, so use the oldest quota rule
+	v, err = r.lineage.Check(op, Env{ // a past history may arrive at a registry of any cluster version, so use the oldest quota rule
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },

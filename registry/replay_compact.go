@@ -10,8 +10,8 @@ import (
 // an operation takes about 13 KB. Most of that is the signed text, and digests that also occur in earlier operations.
 
 // Compact returns a history that validates like r, but uses much less memory. Operations that precede the current record keep
-// their Content, but lose their Message and RecordJSON. The result shares memory with r, so Clone either one before changing it.
-// If there is nothing to shrink, Compact returns r itself.
+// their Content, but lose their Message and RecordJSON. The result shares memory with r, so call Clone before changing either
+// history. If there is nothing to shrink, Compact returns r itself.
 func (r *Replay) Compact() *Replay {
 	if r.lineage == nil || r.compacted >= min(r.lineage.RecordSeq, uint64(len(r.operations))) {
 		return r
@@ -48,11 +48,11 @@ const (
 	stringHeader      = 16
 	digestBytes       = 48
 	keyBytes          = 500 // a listed key, and its parsed form in Replay.keys
-	bytesPerSigned    = 4   // for each byte of signed text: that text, its decoded parts, and the parsed record
+	bytesPerSigned    = 4   // per byte of signed text; covers the text, its decoded parts and the parsed record
 )
 
-// sharing returns a copy of r that reuses the memory of an earlier record for the parts that are equal. It also returns the
-// estimated size of the other parts.
+// sharing returns a copy of r that shares the parts that it has in common with an earlier record. It also returns the estimated
+// size of the parts that are not shared.
 func (r *Record) sharing(earlier *Record) (_ *Record, bytes int) {
 	c := *r
 	if slices.Equal(r.Rotation, earlier.Rotation) {

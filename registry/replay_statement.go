@@ -79,8 +79,8 @@ func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 	return r.accreditation, r.accreditation.EffectiveStatus(r.InForce(), named)
 }
 
-// AccreditedUses returns the current record's uses that the last "active" status statement approved. The result is empty unless
-// the record is Active and its effective status is OrgActive.
+// AccreditedUses returns those uses in the current record that the last "active" status statement approved. The result is empty
+// unless the record is Active and its effective status is OrgActive.
 func (r *Replay) AccreditedUses() []Purpose {
 	if _, status := r.Accreditation(); status != OrgActive || r.lineage.Status != Active {
 		return nil

@@ -70,7 +70,7 @@ func TestReplayCloneIsIndependent(t *testing.T) {
 	}
 }
 
-// Replay.Parse gives the same results as ParseOperation, also for keys that it has seen in earlier operations.
+// Replay.Parse gives the same results as ParseOperation, even for keys that the Replay has cached from earlier operations.
 func TestReplayParseMatchesParseOperation(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -108,7 +108,8 @@ func TestNewLimitsDoNotApplyToPastOperations(t *testing.T) {
 	strict.PerHour, strict.MaxClockSkew = 1, 1
 	h.SetPolicy(&strict)
 
-	// This operation violates both limits of strict: it is the second within an hour, and is applied 30 minutes after its iat.
+	// This operation violates both limits of the strict policy: it is the second within an hour, and is applied 30 minutes after
+	// its iat.
 	must(h.Apply(s.mustApply("a", s.draft(Update, passport(t, "a b"))), s.now.Add(time.Hour/2)))(t)
 	if strict.PerHour != 1 {
 		t.Errorf("SetPolicy changed its argument: PerHour = %d, want 1", strict.PerHour)

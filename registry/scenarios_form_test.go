@@ -40,8 +40,8 @@ func scenarios() map[string]scenario {
 	return all
 }
 
-// wantEditsInvalid tests edits to the payload of a create operation for r. For each old, new pair in pairs, it replaces old with
-// new, signs the result, and expects an Invalid error.
+// wantEditsInvalid tests edits to the payload of a create operation for r. The pairs argument alternates old and new text. For
+// each pair, it makes the replacement, signs the result, and expects an Invalid error.
 func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 	s.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -207,7 +207,8 @@ var jsonScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := string(s.id)
 
-		// The identifier is "did:dcann:fr:" (13 bytes, the country at 10 and 11) and the name of the create (56 bytes).
+		// The identifier is "did:dcann:fr:" (13 bytes, with the country at offsets 10 and 11), followed by the create's OpID (56
+		// bytes).
 		for _, bad := range []string{
 			strings.ToUpper(id), id[:13] + strings.ToUpper(id[13:]), id[:10] + "FR" + id[12:], "DID" + id[3:],
 			id[:len(id)-1], id + "a", id + "=", "", id[:13],
@@ -321,7 +322,8 @@ var signatureScenarios = map[string]scenario{
 		}
 	}},
 	"invalid_small_order_signature": {"a key of small order signs anything: no such key is one", func(s *scene) {
-		// With A of order 1, R = identity and S = 0 satisfy the equation for every message.
+		// If the public key A has order 1, the signature R = identity, S = 0 satisfies the verification equation for every
+		// message.
 		identity := append([]byte{1}, make([]byte, 31)...)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, ed25519Multikey(identity), TypOperation)
 		payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)),

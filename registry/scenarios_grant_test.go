@@ -41,7 +41,7 @@ func atVersion7(run func(*scene)) func(*scene) {
 }
 
 // In Bounds, Life and Retention are days, encoded like "P90D". Frequency{4, 30} is 4 times in 30 days, encoded as "4/P30D".
-// wantEditsInvalid takes a substring of the expected error, and then old, new pairs to replace in the payload.
+// wantEditsInvalid takes a substring of the expected error, and then pairs of old and new payload text.
 var grantScenarios = map[string]scenario{
 	"valid_bounds": {"a use may have a longest life, a frequency and a retention", atVersion7(func(s *scene) {
 		for _, b := range []Bounds{
@@ -91,7 +91,7 @@ var grantScenarios = map[string]scenario{
 			s.wantOrgStatus(OrgActive)
 			s.wantAccreditedUses(reordered)
 
-			// A use with other bounds or classes is a new use.
+			// Changing a use's bounds or classes makes it a new use.
 			for _, other := range []Purpose{use(nil, purchases, biometric), use(&Bounds{Life: 91}, purchases, biometric),
 				use(old.Max, purchases)} {
 				s.mustApply("a", s.draft(Update, shop(s, other)))

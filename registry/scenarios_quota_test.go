@@ -10,8 +10,8 @@ import (
 // TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
-// The scene's clock starts at the constant start, and advances by a second with each accepted operation. The create counts
-// towards the quotas. s.file.ClusterVersion = 7 marks a rule that applies only from cluster version 7 on.
+// The scene's clock begins at the constant "start", and advances by a second with each accepted operation. The create counts
+// towards the quotas. Setting s.file.ClusterVersion to 7 marks a rule that applies only from cluster version 7 on.
 var quotaScenarios = map[string]scenario{
 	"invalid_quota_hour": {"10 operations an hour; a recover still passes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -27,7 +27,7 @@ var quotaScenarios = map[string]scenario{
 
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create has left the hourly quota
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is now an hour old
 	}},
 	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself", func(s *scene) {
 		s.file.ClusterVersion = 7
@@ -60,7 +60,7 @@ var quotaScenarios = map[string]scenario{
 
 		s.wantRefused(Quota, "10 operations an hour", "b", s.draft(Update, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create has left the hourly quota
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is now an hour old
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
 		s.wantRetryAfter(12 * time.Second) // until the oldest unrefunded update is an hour old
 	}},
@@ -96,7 +96,7 @@ var quotaScenarios = map[string]scenario{
 	"invalid_quota_longest_wait": {"the wait told is the longest of those due", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 
-		// With the create, these are 30 operations in a day, and 10 of them are in the last hour.
+		// Including the create, this makes 30 operations in a day, 10 of them in the last hour.
 		for hour, n := range []int{0, 10, 9, 10} {
 			s.now = max(s.now, start.Add(time.Duration(hour)*time.Hour))
 			for range n {

@@ -50,8 +50,8 @@ func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(
 	}
 }
 
-// passport returns a record with the key grant-1. organisation returns a provider's record with one endpoint. wantEditsInvalid
-// takes a substring of the expected error ("" for any), and then old, new pairs to replace in the payload.
+// The passport helper returns a record with the key grant-1, and the organisation helper a provider's record with one endpoint.
+// wantEditsInvalid takes a substring of the expected error ("" for any), and then pairs of old and new payload text.
 var recordScenarios = map[string]scenario{
 	"invalid_record_keys": {"1 to 5 rotation keys, at most 16 others, no key and no id twice, uses as the kind has them", func(s *scene) {
 		k := func(id, name string, uses ...Use) Key {
@@ -416,7 +416,7 @@ var strandScenarios = map[string]scenario{
 		s.wantHeld(x, y)
 		s.now = removedAt.Add(window)
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
-		s.wantHeld(x, y) // the window includes its 72 h boundary
+		s.wantHeld(x, y) // at exactly 72 h, the recovery window is still open
 
 		s.now = removedAt.Add(window) + 1
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y))) // y is retained, so it need not be resent

@@ -13,7 +13,7 @@ import (
 // TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
-// window is the time for which a stronger key can undo an operation: 72 hours.
+// window is the recovery window, 72 hours: how long a stronger key can undo an operation.
 const window = DefaultRecoveryWindow
 
 // wantRefused takes the expected error kind, a substring of its message, the signing key and the operation. Each accepted
@@ -139,7 +139,7 @@ func (s *scene) signBadly(signer string, content Content, ds ...Disclosure) []by
 	return AppendOperation(nil, jws.FromParts(header, payload, sig), ds)
 }
 
-// shiftIat returns the content with an iat that is later by seconds.
+// shiftIat returns the content with the given number of seconds added to its iat.
 func (c Content) shiftIat(seconds int64) Content {
 	c.Iat += seconds
 	return c

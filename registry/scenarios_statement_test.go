@@ -203,8 +203,8 @@ func (s *scene) wantOrgStatus(want OrgStatus) {
 	}
 }
 
-// createPassportWithStrands creates a provider with the signing key sign-1, and a passport with three strands at this provider. x
-// is public, and y and z are private. The registry gets the disclosures of x and y, but not of z.
+// createPassportWithStrands creates a provider with the signing key sign-1, and a passport with three strands at this provider.
+// Strand x is public, and strands y and z are private. The registry gets the disclosures of x and y, but not of z.
 func (s *scene) createPassportWithStrands() (x, y, z Disclosure, vault ID) {
 	s.Helper()
 	s.mustApply("p", s.draft(Create, organisation(s, "p", "Vault")))
@@ -226,8 +226,7 @@ func (s *scene) draftAcceptance(vault ID, d Disclosure) AcceptanceContent {
 	return AcceptanceContent{Iss: vault, Sub: s.id, Strand: d.Digest}
 }
 
-// submitAcceptance takes the expected error, then the name of the key that actually signs, and then the key ID that the header
-// claims.
+// submitAcceptance takes the expected error, the name of the key that signs, and the key ID to put in the header.
 var acceptanceScenarios = map[string]scenario{
 	"valid_acceptance": {"a provider accepts a strand, withdraws, and accepts again", func(s *scene) {
 		x, y, _, vault := s.createPassportWithStrands()
@@ -310,8 +309,8 @@ var acceptanceScenarios = map[string]scenario{
 	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 
-		// at submits an acceptance or a withdrawal with this iat, in seconds. It expects an error of the given kind, or success
-		// if kind is empty.
+		// The function "at" submits an acceptance or a withdrawal with this iat, in seconds. It expects an error of the given
+		// kind, or success if kind is empty.
 		at := func(kind Kind, iat int64, accepted bool) {
 			c := s.draftAcceptance(vault, x)
 			c.Iat = iat

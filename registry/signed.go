@@ -39,7 +39,7 @@ func parseStatement(raw []byte, typ string, content any) (Statement, error) {
 		return Statement{}, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", got, typ)
 	}
 
-	if typ == TypPolicy { // operators keep policies as files
+	if typ == TypPolicy { // operators keep policies in files, so check the format version
 		if err := formatversion.CheckJSON("the policy", msg.Payload(), 1); err != nil {
 			return Statement{}, invalid("%v", err)
 		}
@@ -71,8 +71,8 @@ func (s *Statement) listedKey(iss ID) (id string, err error) {
 	return id, nil
 }
 
-// verify checks the signature with the key named id in record, which is the record of iss and may be nil. The error's kind is
-// Forbidden if there is no such key, or BadSignature.
+// verify checks the signature with the record's key that has the given ID. The record belongs to the issuer iss, and may be nil.
+// The error's kind is Forbidden if there is no such key, or BadSignature.
 func (s *Statement) verify(iss ID, record *Record, id string) error {
 	var key Key
 	if record != nil {

@@ -37,8 +37,8 @@ type AcceptanceContent struct {
 	Iat      int64  `json:"iat"`
 }
 
-// StatusStatement is a well-formed signed StatusContent. Only Accreditation.Check reports whether its signature is valid. A
-// StatusStatement is immutable.
+// StatusStatement is a well-formed signed StatusContent, and is immutable. Its signature may be invalid: call Accreditation.Check
+// to find out.
 type StatusStatement struct {
 	Statement
 	StatusContent
@@ -139,8 +139,8 @@ func (c StatusContent) Sign(signer jws.Signer) (jws.Message, error) {
 	return signStatement(signer, string(signer.Public().Multikey()), TypStatus, c)
 }
 
-// Sign returns the signed statement. keyID is the ID of signer's key in the provider's record. A nil Accepted does not mean
-// false: it is an Invalid error.
+// Sign returns the signed statement. keyID is the ID of signer's key in the provider's record. If c.Accepted is nil, Sign returns
+// an Invalid error instead of assuming false.
 func (c AcceptanceContent) Sign(signer jws.Signer, keyID string) (jws.Message, error) {
 	c.V = 1
 	if c.Accepted == nil {
@@ -154,7 +154,7 @@ type AcceptanceState struct {
 	Accepted bool
 	Iat      int64
 	Time     Millis // registry time
-	Count    uint64 // statements so far, which is also the next one's seq
+	Count    uint64 // the number of statements so far, which is also the seq of the next one
 }
 
 // AcceptanceEnv holds the inputs of AcceptanceState.Check other than the statement. Provider and ProviderRecord are nil if the
@@ -165,7 +165,7 @@ type AcceptanceEnv struct {
 	Clock          Millis // the leader's clock; 0 means Now
 	Policy         *Policy
 	Passport       *Lineage // of the statement's subject; nil if there is no such record
-	Strand         *Strand  // the strand in question; nil unless disclosed in the current record
+	Strand         *Strand  // the strand that the statement names; nil unless the current record discloses it
 	Provider       *Lineage
 	ProviderRecord *Record
 	Signature      error // result of Acceptance.Verify; nil if the proposer has verified it
@@ -208,7 +208,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 		return AcceptanceState{}, err
 	}
 	if moves := env.Passport.closedMoves(); moves != nil && a.Iat < moves[len(moves)-1].Closed.Unix() {
-		// The provider may have withdrawn the acceptance before the move, and the holder may have omitted that withdrawal.
+		// An acceptance signed before the move may have been withdrawn, and the holder may have left that withdrawal out of the
+		// move.
 		return AcceptanceState{}, conflict(env.Passport,
 			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
 	}
@@ -250,14 +251,16 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 	return nil
 }
 
-// Verify checks the signature with the key that provider lists under KeyID. provider is the record of a.Iss, or nil. Call Verify
-// before looking up anything that is not public. The error's kind is Forbidden if there is no such key, or BadSignature.
+// Verify checks the signature with the key that the provider's record lists under KeyID. Pass the record of a.Iss, or nil if
+// there is none. Call Verify before looking up anything that is not public. The error's kind is Forbidden if there is no such
+// key, or BadSignature.
 func (a *Acceptance) Verify(provider *Record) error {
 	return a.verify(a.Iss, provider, a.KeyID)
 }
 
-// Stands reports whether an acceptance that was logged at the given time is still valid under the provider's current record. Its
-// key must still be listed and, if the key is retired, the acceptance must predate the retirement. Errors come from Verify.
+// Stands reports whether an acceptance that was logged at the given time is still valid under the provider's current record. The
+// record must still list the acceptance's key. If that key is retired, the acceptance must predate the retirement. Errors come
+// from Verify.
 //
 // This is the rule below cluster version 7. Later versions use [Keyring.Counts], which also covers keys that are no longer
 // listed.

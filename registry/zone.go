@@ -20,7 +20,7 @@ type RoleVersion struct {
 	SHA256  string `json:"sha256"`  // of the canonical JSON that was signed, in hexadecimal
 }
 
-// Text returns the canonical JSON of z, to which its log leaf commits.
+// Text returns the canonical JSON of z. The log leaf for z commits to this text.
 func (z ZoneVersion) Text() string {
 	return fmt.Sprintf(`{"root":{"version":%d,"sha256":"%s"},"targets":{"version":%d,"sha256":"%s"}}`,
 		z.Root.Version, z.Root.SHA256, z.Targets.Version, z.Targets.SHA256)

@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// The error for a corrupt table file is one line, also when it is logged. Pebble's own error has a stack trace and a line about
+// The error for a corrupt table file is one line, even when it is logged. Pebble's own error adds a stack trace and a line about
 // an internal "carrier" error, which would hide the cause.
 func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	t.Parallel()

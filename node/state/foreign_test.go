@@ -12,15 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A provider in country xb can accept and withdraw a strand of a passport in xa, if it attaches the proof (bundle) of its
-// own record. acceptFrom attaches it; its last argument is true to accept and false to withdraw.
+// A provider in country xb can accept and withdraw a strand of a passport in xa, if it attaches a bundle that proves the
+// provider's record. acceptFrom attaches that bundle. Its last argument is true to accept and false to withdraw.
 func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
 
-	// wantWithheld checks the reason that xa gives for showing no endpoint, both in its view and in its proof.
+	// wantWithheld checks why registry xa withholds the strand's endpoint. The passport's view and its proof must both give this
+	// reason.
 	wantWithheld := func(want registry.Withheld) {
 		t.Helper()
 		node := n.xa.record(alice.id).Strands[0]
@@ -86,8 +87,8 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "not an active record", errorOf(send(vault, pagesOf(n.xb, vault.id))))
 }
 
-// The board can hand a registry to a new operator, by naming a successor key for its log in the root zone. That key may sign one
-// policy without the old operator's consent.
+// The board can hand a registry to a new operator: the root zone then names a successor key for the registry's log. That key may
+// sign one policy without the old operator's consent.
 func TestSuccessorOperatorCanTakeOverOnlyOnce(t *testing.T) {
 	n := newNetwork(t)
 	fx := n.xa

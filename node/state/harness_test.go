@@ -130,7 +130,7 @@ func (fx *fixture) propose(commands ...Command) []Result {
 	return results[0]
 }
 
-// submit takes the return values of Store.Check and, as a leader does, proposes the command unless it was rejected or is a
+// submit takes the return values of Store.Check. Like a leader, it proposes the command unless Check rejected it or found a
 // duplicate.
 func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) {
 	fx.t.Helper()

@@ -148,8 +148,7 @@ func TestHashAtDuringApply(t *testing.T) {
 	readers.Wait()
 }
 
-// Result.Index is the Raft index at which the result holds: the index of the command's entry or, if Check finds a duplicate, the
-// store's applied index.
+// Result.Index is normally the Raft index of the command's entry. If Check finds a duplicate, it is the store's applied index.
 func TestResultIncludesRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -160,7 +159,7 @@ func TestResultIncludesRaftIndex(t *testing.T) {
 	}
 
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
-	fx.now += 1000 // makes late differ from update, on the same head
+	fx.now += 1000 // so that the "late" operation differs from "update", which follows the same head
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)
 
@@ -289,7 +288,7 @@ func TestVerifyContentDetectsChangedSnapshotRows(t *testing.T) {
 		must(t, db.Flush())
 		must(t, db.Close())
 
-		for range 2 { // the first run must not change what the second finds
+		for range 2 { // twice, to show that the first run changes nothing
 			if err := verify(name); (err == nil) != (name == "nothing") {
 				t.Errorf("change %q: VerifyContent = %v, want an error exactly if a row was changed", name, err)
 			}

@@ -89,8 +89,8 @@ func (p *player) step(st historyStep) (Result, error) {
 		}
 		c, known, err := p.s.Check(op, st.Time)
 		if st.Error == "" && errors.Is(err, registry.Forbidden) && p.isRevoked(op.ID) {
-			// Leaders of releases before 0.15.0 let a revoked organisation rename itself. This release must reach the same state
-			// as they do.
+			// Before release 0.15.0, leaders let a revoked organisation rename itself. This release must apply such an entry as
+			// the old releases do.
 			return p.submit(st.Time, Proposal{Command{Type: CommandTypeOf(op), Bytes: op.Bytes()}}, nil, nil)
 		}
 		return p.submit(st.Time, c, known, err)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// These tests cover how a change of a provider's signing key affects its acceptances. A retirement dated now is a normal key
-// rotation. A backdated retirement declares that the key has been stolen since that time.
+// These tests cover how a change of a provider's signing key affects its acceptances. Retiring a key as of the current time is a
+// normal rotation. Retiring it as of an earlier time declares that the key was stolen at that time.
 
 // editKeys updates the listed keys of o with its second rotation key.
 func (fx *fixture) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
@@ -38,8 +38,8 @@ func (fx *fixture) replaceKey(o *org) {
 	fx.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
-// wantAccepted checks whether a resolver shows the only strand of p as accepted. The passport is registered in fx, and its
-// provider o in home. If these are the same country, the node's view and its proof must agree too.
+// wantAccepted checks whether a resolver shows p's only strand as accepted. The passport p is in the registry fx, and the
+// provider o is in the registry home. If fx and home are the same, wantAccepted also checks the node's view and proof.
 func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture, o *org) {
 	n.t.Helper()
 	r := n.newResolver()
@@ -74,14 +74,14 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 }
 
 // A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance is still
-// valid, also after the passport has moved to another country and back. It is valid unless its key was declared stolen as of an
-// earlier time, or was removed without being retired. Changes that were undone are ignored.
+// valid, even after the passport has moved to another country and back. The acceptance is void in two cases: its key is declared
+// stolen as of a time before the acceptance, or the key is removed without being retired. Changes that were undone are ignored.
 func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
 	cases := map[string]struct {
 		after        time.Duration // between the acceptance and the change
-		stolenBefore bool          // the key is first declared stolen as of a second before the acceptance
+		stolenBefore bool          // before the change, declare the key stolen as of 1 s before the acceptance
 		change       func(*fixture, *org)
 		want         bool // the acceptance is still valid
 	}{

@@ -56,8 +56,8 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 	}
 }
 
-// Below VersionWithLog, BackfillTrees builds the Merkle log and map in the background. After the upgrade, the trees must be the
-// same whether a node backfilled them fully, partly or not at all, or crashed meanwhile.
+// Below VersionWithLog, BackfillTrees builds the Merkle log and map in the background. After the upgrade, every node must have
+// the same trees, however far its backfill had got, and even if it crashed during the backfill.
 func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	t.Parallel()
 	open := func(fs vfs.FS) *Store {
@@ -167,8 +167,8 @@ func startBackfill(t *testing.T, s *Store) (stop func()) {
 	}
 }
 
-// From VersionWithLog on, a seal is due one minute after the previous seal, or one second after it if there was a write since. A
-// seal is due at once if the log has none yet, or if sealEntries entries are unsealed.
+// From VersionWithLog on, a seal is due one minute after the previous seal. A write shortens that interval to one second. A seal
+// is due at once if the log has none yet, or if the number of unsealed entries reaches sealEntries.
 func TestNextSealTime(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -204,7 +204,7 @@ func TestNextSealTime(t *testing.T) {
 	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
 }
 
-// A node that has backfilled its trees still has no seal when the cluster version rises, so a seal is due at once.
+// Backfilling the trees adds no seal, so the first seal is due as soon as the cluster version rises.
 func TestSealIsDueWhenClusterVersionRises(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -344,8 +344,7 @@ func TestVerifyContentDetectsCorruptLogOrMap(t *testing.T) {
 		must(t, err)
 	}
 
-	// The key spaces are H for the head with both roots, L for the log's tiles, M for the map's rows and B for its
-	// buckets.
+	// Key prefixes: H is the head, which holds both roots. L is the log's tiles, M the map's rows, and B the map's buckets.
 	cases := []struct {
 		space    byte
 		bytes    []int
@@ -354,7 +353,7 @@ func TestVerifyContentDetectsCorruptLogOrMap(t *testing.T) {
 		{'H', []int{0, 7, 8, 39}, "the log"},
 		{'H', []int{40, 71}, "Merkle map"},
 		{'L', []int{0, 31}, "the log"},
-		// Skip bytes 0 to 7 of a map row, the log size from which the row is valid. A smaller size there changes nothing.
+		// Bytes 0 to 7 of a map row are skipped. They hold the log size from which the row is valid, and lowering it is harmless.
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	}
@@ -457,8 +456,8 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 	}
 }
 
-// The first policy in the log is the one in force when the cluster version is raised, whatever the policy's version. If the
-// registry has no policy at that time, the log starts with its first policy.
+// When the cluster version is raised, the current policy becomes the log's first policy, even if its version is above 1. If the
+// registry has no policy yet, the log starts with the first one that is set.
 func TestUpgradeStartsLogWithCurrentPolicy(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // the number of policies before the upgrade

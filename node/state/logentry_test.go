@@ -262,7 +262,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 		}
 	}
 
-	// entries is still the page after seq 1, so entries[0] is the deactivation.
+	// The variable entries still holds the history page that follows sequence number 1, so entries[0] is the deactivation.
 	v, err := fx.store.RecordAtTime(p.id, entries[0].Time-1)
 	must(t, err)
 	if v.Version != update.Name {

@@ -154,8 +154,8 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	}
 }
 
-// canUndo reports whether the record before the first operation in stack has a key that outranks the signers of all operations in
-// stack.
+// canUndo reports whether the operations in stack can be undone: the record that preceded them must have a key that outranks all
+// their signers.
 func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) bool {
 	base := r.record(stack[0].Base)
 	return !slices.ContainsFunc(stack, func(s registry.EffectiveOperation) bool { return base.Rank(s.Signer) == 0 })

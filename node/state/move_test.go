@@ -36,8 +36,8 @@ func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operat
 	return op
 }
 
-// arrivalOf returns the arrival request for a move of p out of fx's country. It attaches the bundle of the record bundleOf. In a
-// valid request, that is p's own record.
+// arrivalOf returns the arrival request for a move of p out of fx's country. The argument bundleOf is the ID of the record whose
+// bundle is attached. In a valid request, it is p.id.
 func (fx *fixture) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Disclosure) []byte {
 	b, pages := fx.publishBundle(bundleOf, proof.Query{Disclosures: known})
 	return proof.Attach(fx.signArrival(p, b), pages)
@@ -86,8 +86,8 @@ func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	return from.submitAllPages(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
 
-// wantHome checks that home serves the passport, and that all other countries return Misdirected. home is nil while the passport
-// is between countries.
+// wantHome checks that the registry home serves the passport, and that all other registries return Misdirected. Pass nil for home
+// while the passport is between countries.
 func (n *network) wantHome(p *person, home *fixture) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -107,8 +107,8 @@ func (n *network) wantHome(p *person, home *fixture) {
 	}
 }
 
-// countTraces counts the rows and log entry salts that still refer to a passport, apart from its tombstone and its strands'
-// counters.
+// countTraces counts the rows and log entry salts that still refer to a passport. It skips the passport's tombstone and the
+// counters of its strands.
 func (fx *fixture) countTraces(p *person) (n int) {
 	of, _ := refOf(p.id)
 	it, err := fx.store.db.NewIter(nil)
@@ -197,7 +197,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	from.mustSucceed(n.reportArrival(alice, from, to))
 	crash(to)
 
-	// The old country purges the passport keptAfterArrival after the report.
+	// The old country purges the passport once the duration keptAfterArrival has passed since the report.
 	n.advance(keptAfterArrival - time.Hour)
 	if n.prove(from, alice.id).Record(alice.id).History() == nil {
 		t.Error("the old country has purged the history an hour early")
@@ -310,8 +310,8 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.wantRefused(registry.Misdirected, "xb", errorOf(n.xc.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Forbidden, "rotation", errorOf(arrive(from.arrivalOf(&person{id: alice.id, keys: bob.keys}, alice.id))))
 
-	// The arrival statement must name the seal of the attached proof, and that seal's time must not be ahead of the new country's
-	// clock.
+	// The arrival statement must name the seal of the attached proof. That seal must not be dated in the future, by the new
+	// country's clock.
 	_, pages := from.publishBundle(alice.id, proof.Query{})
 	n.wantRefused(registry.Invalid, "seal.root", errorOf(arrive(proof.Attach(from.signArrival(alice, new(proof.Bundle)), pages))))
 	good := from.arrivalOf(alice, alice.id)
@@ -321,7 +321,7 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 
 	to.now += 1000
 
-	// Repeating an arrival is idempotent, but a new arrival statement cannot reuse an old closing.
+	// Repeating an arrival is idempotent. A new arrival statement, however, cannot reuse the proof of an earlier move.
 	first := to.mustSucceed(arrive(good))
 	n.advance(time.Hour)
 	switch again := to.mustSucceed(arrive(good)); {
@@ -462,7 +462,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				n.prove(from, alice.id)
 			}
 
-			// The last country has the whole history, allows no fifth move, and can erase the passport.
+			// The last country has the whole history and can erase the passport. It refuses a fifth move.
 			home := n.all()[at]
 			n.advance(2 * keptAfterArrival) // a purge scheduled during an earlier stay must not affect the passport
 
@@ -485,8 +485,8 @@ func moveFourTimes(t *testing.T, oneIn int) {
 	}
 }
 
-// A verifier checks each move in a history. Both passports have moved from xa to xb, and xb has closed them for a move to xc.
-// Entries 0 to 3 are the create, the transfer, the closing and the arrival.
+// A verifier checks each move in a history. Alice's and Bob's passports have both moved from xa to xb, and xb has closed them for
+// a move to xc. Entries 0 to 3 of each history are the create, the transfer, the closing and the arrival.
 func TestVerifyRefusesForgedMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, bob := n.xa.createPassport(), n.xa.createPassport()

@@ -38,8 +38,8 @@ func (fx *fixture) searchByName(name string) []string {
 	return fx.search(OrganisationQuery{Name: name})
 }
 
-// From cluster version 3 on, names with invisible or look-alike characters are refused. Existing ones stay
-// readable.
+// From cluster version 3 on, names with invisible or look-alike characters are refused. An organisation that already has such a
+// name stays readable.
 func TestDeceptiveNamesAreRefusedFromClusterVersion3(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -115,8 +115,8 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	fx.wantRefused(registry.Invalid, err)
 }
 
-// Raising the cluster version migrates the name index to its new format, however few rows each Raft entry may sweep. No row in
-// the old format remains.
+// Raising the cluster version migrates the name index to its new format, even if each Raft entry may process only a few rows. No
+// row in the old format remains.
 func TestUpgradeMigratesNameIndex(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, 2, maxSweep} {

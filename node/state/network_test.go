@@ -26,7 +26,7 @@ type network struct {
 	failures   sync.Map // from registry.Country to resolver.Kind
 
 	serving  sync.Mutex
-	requests []string // country and path of each request of a resolver
+	requests []string // the country and path of each request that a resolver sent
 	entries  int      // the number of record entries in all responses
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Open reports a state that a newer release wrote as an UnknownVersionError. If it reported corruption, the node would tell its
-// operator to replace a healthy state.
+// If a newer release wrote the state, Open returns an UnknownVersionError. If Open reported corruption instead, the node would
+// tell its operator to replace a healthy state.
 func TestOpenReportsNewerStateAsUnknownVersion(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

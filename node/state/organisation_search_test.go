@@ -141,8 +141,8 @@ func TestNewPolicyInvalidatesCachedViews(t *testing.T) {
 	}
 }
 
-// A view's stamp tracks the records that the view depends on. A change to any one of 12 providers must invalidate the view, even
-// though a stamp cannot hold that many inline.
+// A view's stamp tracks the records that the view depends on. This view depends on 12 providers, more than a stamp can hold
+// inline. A change to any of them must still invalidate the view.
 func TestChangeToAnyOfManyProvidersInvalidatesView(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

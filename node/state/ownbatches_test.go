@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A store caches the batches that it has encoded, so that the leader need not decode them again. The cache matches
-// only the identical slice, returns a batch once, and is bounded.
+// A store caches the batches that it has encoded, so that the leader need not decode them again. A lookup must pass the same
+// slice, not a copy. The cache returns each batch only once, and its size is bounded.
 func TestEncodedBatchCacheReturnsEachBatchOnce(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -66,7 +66,8 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 	for _, id := range ids {
 		r, _ := refOf(id)
 
-		// The record's key, a missing row, and a prefix and an extension of the record's key.
+		// Read four keys: the record's key, the key of a missing row, a truncated record key, and the record's key with an extra
+		// byte.
 		for _, key := range [][]byte{r.key(), r.operation(7), r.key()[:20], append(r.key(), 0)} {
 			var got, want []byte
 			found, err := p.view(key, func(v []byte) error {

@@ -42,7 +42,7 @@ func TestEachPolicyMustBeAuthorisedByPreviousOne(t *testing.T) {
 		t.Errorf("policy 2 again: Seq = %v, want 2", again.Seq)
 	}
 
-	// A different version 2 is a conflict, the new quota applies, and no policy can change the country.
+	// A different policy with version 2 is a conflict. The new quota is enforced. No policy can change the country.
 	fork := next
 	fork.PerHour = 5
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitPolicy(fork, fx.accreditationKey)))

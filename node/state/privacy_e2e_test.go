@@ -70,7 +70,7 @@ func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 	}
 
 	for what, acceptance := range cases {
-		// refusal signs in advance, and returns only the check that is to be timed.
+		// refusal signs the acceptance in advance, so that the function that it returns runs only the check to be timed.
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)
 			return func() {
@@ -80,7 +80,7 @@ func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 			}
 		}
 		wantSameTiming(t, what, func() [2]func() {
-			fx.now += 3600 * 1000 // an hour, for new signatures within the strand's daily quota
+			fx.now += 3600 * 1000 // wait an hour, so that the signatures are new and the strand stays within its daily quota
 			return [2]func(){refusal(granted.Digest), refusal(decoy)}
 		})
 	}

@@ -37,7 +37,7 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 
 		for _, event := range []struct {
 			name  string
-			moves bool // whether the record's position changes, if the strand is public
+			moves bool // whether the change gives the record a new log position when the strand is public
 			do    func()
 		}{
 			{
@@ -87,11 +87,11 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 	}
 }
 
-// After a provider has changed its URL, the first read of a record looks up the provider of a public strand. It must not do so
-// for a private strand, because the extra time would reveal the strand.
+// After a provider has changed its URL, the first read of a record with a public strand looks that provider up. With a private
+// strand it must not, because the extra time would reveal the strand.
 //
-// Counting provider lookups is enough, because Store.Record otherwise reads exactly one row, whatever the strands are. Each
-// lookup of a changed provider leaves a new entry in the organisation cache.
+// It is enough to count provider lookups, because apart from them Store.Record always reads exactly one row. The test detects a
+// lookup by the new entry that it leaves in the organisation cache.
 func TestProviderLookupDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {

@@ -79,8 +79,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
 
-	// a and b follow the same head, and both pass Check. When they are applied, a wins, b conflicts, and the second a is a
-	// duplicate.
+	// Operations a and b follow the same head, and both pass Check. They are applied in the order a, b, a: the first succeeds,
+	// the second conflicts, and the third is a duplicate.
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
 		c, known, err := fx.store.Check(op, fx.now)
@@ -108,8 +108,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Check pins the head of the provider's record in the command. If that record changes before the command is applied,
-// the command is refused and can be checked again.
+// Check stores the head of the provider's record in the command. If that record changes before the command is applied, the
+// command is refused. The caller can then run Check again.
 func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -141,7 +141,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	}
 }
 
-// If one entry cannot be decoded, ApplyBatch fails, and does not apply the valid entry before it either.
+// If an entry cannot be decoded, ApplyBatch fails and applies nothing, not even the valid entry before the bad one.
 func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -16,8 +16,9 @@ import (
 )
 
 // A company caches records in a table, using two resolvers and the algorithm of docs/recipes/customers.py. The test injects
-// outages and lost responses. Each row that the company considers usable must match what the registries published at or after the
-// row's as-of time. The SEED environment variable selects the random history.
+// outages and lost responses. Each row has a time as of which it is up to date. If the company considers a row usable, the row
+// must match a state that the registries published at that time or later. The SEED environment variable selects the random
+// history.
 func TestChangeFeedKeepsCompanyCacheUpToDate(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -67,8 +68,8 @@ func (c *company) work() {
 		c.t.Cleanup(c.second.Close)
 	}
 
-	// A resolver withholds a strand if it once verified a change to it that a restore then lost. Use a new resolver, which has no
-	// such memory, to get the registry's actual state.
+	// A resolver withholds a strand if a restore has lost a change to the strand that the resolver had already verified. A new
+	// resolver remembers no such change, so it returns the registry's actual state.
 	fresh := resolver.New(c, resolver.Options{Now: c.clock})
 	defer fresh.Close()
 	for _, id := range c.ids {

@@ -21,7 +21,8 @@ import (
 )
 
 // A resolver follows the logs of three countries through a random history. After each step, all its results, including their
-// proofs, must equal those of a resolver that fetches every time. The SEED environment variable selects the history.
+// proofs, must equal those of a resolver that fetches the record anew for every lookup. The SEED environment variable selects the
+// history.
 func TestFollowingLogsDoesNotChangeResolverResults(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -137,7 +138,8 @@ func (h *followedHistory) check() {
 	h.observe(h)
 }
 
-// compareAnswers waits for the following resolver to poll, and compares each of its results with a fresh lookup.
+// compareAnswers waits until the resolver that follows the logs has polled them. It then compares each of that resolver's results
+// with a fresh lookup.
 func (h *followedHistory) compareAnswers() {
 	time.Sleep(2 * time.Second)
 	synctest.Wait()
@@ -188,8 +190,8 @@ func (h *followedHistory) text(found *resolver.Result) string {
 	return string(text)
 }
 
-// awaitFinal advances the clock through a recovery window. It refreshes the cached results an hour before the end, so that they
-// are not refetched merely because of their age.
+// awaitFinal advances the clock through a recovery window. It refreshes the cached results an hour before the window ends, so
+// that the resolver does not then refetch them merely because they are old.
 func (h *followedHistory) awaitFinal() {
 	h.check()
 	h.advance(untilFinal - time.Hour)
@@ -290,8 +292,8 @@ func (h *followedHistory) move() {
 	h.xb.mustSucceed(h.xb.submitAllPages(ArrivalCommand, h.xa.arrivalOf(p.person, p.id)))
 }
 
-// erase deactivates a passport and later erases it. It deactivates with the weaker key, so that the result has a finalAt, which
-// expires without any new log leaf.
+// erase deactivates a passport and later erases it. The weaker key signs the deactivation, so the resolver's result has a finalAt
+// time. When that time passes, the result changes although the log has no new leaf.
 func (h *followedHistory) erase() {
 	p := h.newHolder(h.providers...)
 	h.check()

@@ -16,8 +16,8 @@ import (
 )
 
 // One long-lived resolver caches record histories. After each step of a random history, its results must equal those of a newly
-// created resolver. The new resolvers share one cache, because only the counts stored there let them detect a restore or a fork.
-// The SEED environment variable selects the history.
+// created resolver. The new resolvers share one cache, because they need the log entry counts in it to detect a restore or a
+// fork. The SEED environment variable selects the history.
 func TestCachingHistoriesDoesNotChangeResolverResults(t *testing.T) {
 	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
 		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
@@ -89,7 +89,7 @@ func (h *rememberedHistory) change(p *mobileHolder) {
 	h.home(p).mustUpdate(p.person, secondKey, p.record(strand.Digest), strand)
 }
 
-// check lets all cached results expire, and compares the remembering resolver's next results with those of a new resolver.
+// check lets all cached results expire. It then compares the results of the long-lived resolver with those of a new resolver.
 func (h *rememberedHistory) check() {
 	h.t.Helper()
 	h.advance(resolver.DefaultRefresh)
@@ -108,7 +108,7 @@ func (h *rememberedHistory) check() {
 	}
 }
 
-// answer describes the outcome of a lookup, and adds the number of fetched entries to entries.
+// answer looks up id and describes the outcome. It increases *entries by the number of entries that the lookup fetched.
 func (h *rememberedHistory) answer(r *resolver.Resolver, id registry.ID, entries *int) string {
 	h.entries = 0
 	found, err := r.Resolve(h.t.Context(), string(id))
@@ -165,7 +165,7 @@ func (h *rememberedHistory) move() {
 	from.mustApply(p.person, from.signTransfer(p.person, to.country))
 	h.check()
 	h.passWindow()
-	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 { // otherwise the resolver misses the closing
+	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 { // or the resolver never sees the closed record
 		h.check()
 	}
 	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(p.person, p.id)))
@@ -181,8 +181,8 @@ func (h *rememberedHistory) erase() {
 	h.xa.mustErase(p.person)
 }
 
-// lengthenWindow extends the recovery window, which makes a final operation undoable again without any new log entry for its
-// passport.
+// lengthenWindow extends the recovery window. An operation that was final can then be undone again, although its passport has no
+// new log entry.
 func (h *rememberedHistory) lengthenWindow() {
 	h.change(h.anyHolder())
 	h.passWindow()
@@ -206,8 +206,8 @@ func (h *rememberedHistory) restore() {
 	atBackup := *p.person
 	h.change(p)
 
-	// Add the new log to the trust file before the restore, so that the resolver verifies its cached histories with the trust
-	// file that also applies afterwards.
+	// Add the new log to the trust file before the restore. The resolver then verifies its cached histories against the same
+	// trust file before and after the restore.
 	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
 	backup.publish()
 	old := "log " + h.xa.store.Log().Published().Key + "\n"

@@ -175,8 +175,8 @@ func TestResolverVerifiesStatusOfForeignProvider(t *testing.T) {
 	endpoint := vault.url + d.Strand.Path + "/"
 	wantStrand(warm, endpoint, false)
 
-	// Make the provider's country fail in each possible way. The resolver still serves the cached endpoint, marked as stale, only
-	// if the country is unreachable.
+	// Make the provider's country fail in each possible way. If the country is unreachable, the resolver serves the cached
+	// endpoint and marks it as stale. After any other failure, it withholds the endpoint.
 	cases := map[resolver.Kind]string{
 		resolver.Unreachable:  "country-unreachable",
 		resolver.Suspended:    "country-suspended",
@@ -307,9 +307,9 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n.resolve(r, alice, noError)
 }
 
-// A passport moves from xc to xb, back to xc, and on to xa. It then leaves for xb again. Until it arrives, xb still has the
-// forwarding pointer to xc from the first stay. The resolver must not follow that pointer, whether xb has kept or purged the
-// passport's rows.
+// A passport moves from xc to xb, back to xc, and on to xa. It then leaves for xb again. Until it arrives there, xb still has the
+// forwarding pointer to xc from the passport's first stay. The resolver must not follow that pointer, whether xb has kept or
+// purged the passport's rows.
 func TestResolverIgnoresOutdatedForwardingPointer(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {

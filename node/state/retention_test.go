@@ -15,8 +15,8 @@ import (
 // These tests cover how long the store retains the disclosure of a removed strand. A signed record lists only a strand's digest,
 // and the disclosure is the text behind that digest.
 //
-// firstKey is the strongest rotation key, and window is the recovery window. p.record lists exactly the digests that it is given,
-// so p.record() removes all strands. Times are in milliseconds.
+// The constant firstKey is the strongest rotation key, and the constant window is the recovery window. p.record lists exactly the
+// digests that it is given, so p.record() removes all strands. Times are in milliseconds.
 
 // countRows counts the rows whose keys begin with space.
 func (fx *fixture) countRows(space byte) (n int) {
@@ -102,8 +102,8 @@ func TestRemovalByStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A weaker key's update can still be undone, which would restore a record that has the disclosure. A later removal by the
-// top-ranked key must therefore not drop the disclosure.
+// A weaker key promotes itself to first rank, and then removes a disclosure. The promotion can still be undone, which would
+// restore a record that has the disclosure. The store must therefore keep the disclosure.
 func TestDisclosureIsKeptWhileUndoCouldRestoreIt(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -131,8 +131,8 @@ func TestDisclosureIsKeptWhileUndoCouldRestoreIt(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A recover operation immediately drops the disclosures that only the undone operations referred to. The disclosures of the
-// record before the first undone operation are retained for a new recovery window.
+// A recover operation immediately drops the disclosures that only the undone operations referred to. It retains, for a new
+// recovery window, the disclosures that the record had before the undone operations.
 func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -275,7 +275,7 @@ func TestExpiredDisclosuresAreDroppedInSteps(t *testing.T) {
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
 
-	// Six passports with 60 strands each give 360 disclosures: more than maxSweep, and fewer than twice that.
+	// Six passports with 60 strands each give 360 disclosures, which is between maxSweep and 2*maxSweep.
 	var people []*person
 	for range 6 {
 		var ds []registry.Disclosure
@@ -313,8 +313,8 @@ func TestExpiredDisclosuresAreDroppedInSteps(t *testing.T) {
 	fx.checkReplay()
 }
 
-// Once the strongest key has signed an operation after a weaker key's operation, the earlier operation can no longer be undone.
-// The disclosures retained for that undo are dropped.
+// A weaker key's operation cannot be undone once the strongest key has signed a later one. The store then drops the disclosures
+// that it retained for that undo.
 func TestDisclosuresAreDroppedOnceStrongestKeySigns(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

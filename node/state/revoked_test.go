@@ -31,8 +31,8 @@ func TestRevokedOrganisationCannotRenameItself(t *testing.T) {
 	fx.mustDeactivate(&o.person)
 }
 
-// A leader of an earlier release may propose renaming a revoked organisation. Every node must apply the rename, or their states
-// would diverge.
+// A leader that runs an earlier release may propose renaming a revoked organisation. Every node must apply the rename, or the
+// nodes' states would diverge.
 func TestCommittedRenameIsAppliedDespiteRevocation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

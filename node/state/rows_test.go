@@ -89,7 +89,7 @@ func TestEveryFieldIsStored(t *testing.T) {
 		t.Errorf("accreditation %+v, want %+v", got, acc)
 	}
 
-	// For strands and keys, check only that the row type has a field of the same name for each field.
+	// For strands and keys, check only that each field has a counterpart of the same name in the row type.
 	var s registry.Strand
 	for i := range reflect.TypeFor[registry.Strand]().NumField() {
 		name := reflect.TypeOf(s).Field(i).Name

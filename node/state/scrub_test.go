@@ -237,7 +237,8 @@ func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
 	})
 }
 
-// A snapshot from before an erasure can still read the value, so each attempt to scrub waits for it to close.
+// A snapshot taken before an erasure can still read the erased value. Every attempt to scrub must therefore wait until the
+// snapshot is closed.
 func TestRepeatedScrubStillWaitsForOldReader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -258,7 +259,7 @@ func TestRepeatedScrubStillWaitsForOldReader(t *testing.T) {
 	})
 }
 
-// One compaction is stuck on slow reads. A hundred flushes must still not run into Pebble's write stall.
+// While one compaction is stuck on slow reads, a hundred flushes must complete without a Pebble write stall.
 func TestSlowCompactionDoesNotStallWrites(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

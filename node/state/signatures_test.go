@@ -126,8 +126,8 @@ func TestBadSignatureIsToleratedBeforeClusterVersion8(t *testing.T) {
 	}
 }
 
-// An acceptance is verified with the key in the provider record that its command pins, even if an earlier command in the same
-// ApplyBatch call has only just replaced the key.
+// The command for an acceptance names a version of the provider's record, and the signature is verified with the key in that
+// version. This must work even if an earlier command in the same ApplyBatch call has just replaced the key.
 func TestAcceptanceIsVerifiedWithPinnedKey(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -18,8 +18,8 @@ import (
 
 // These tests cover the sweep, which deletes expired disclosures, a bounded number per Raft entry.
 
-// backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. The field strand is the last
-// disclosure in the sweep queue. That strand was in the holder's record, and the provider has accepted it, withdrawn, and
+// backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. Its strand field is the last
+// disclosure in the sweep queue. That strand was in the holder's record. The provider accepted it, withdrew the acceptance, and
 // accepted it again.
 type backlog struct {
 	*fixture
@@ -146,9 +146,9 @@ func TestDisclosureResentBeforeSweepKeepsAcceptance(t *testing.T) {
 	b.wantStrands(b.holder, b.strand)
 }
 
-// A registry at cluster version 1 may have nodes of the first release, and may replay that release's Raft logs. The rows written
-// at version 1 must therefore never change, bugs included. The expected hash is the one that the first release computes for these
-// entries.
+// A registry at cluster version 1 may have nodes that run the first release, and may replay that release's Raft logs. The rows
+// written at version 1 must therefore never change, not even to fix a bug. The expected hash is the one that the first release
+// computes for these entries.
 func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)

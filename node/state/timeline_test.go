@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A timeline is a registry's history between two restores. Its Position and Index say how much of the registry's log and of the
-// Raft log it shares with the previous timeline.
+// A timeline is a registry's history between two restores. It shares a prefix with the previous timeline. Timeline.Position is
+// the length of that prefix in the registry's log, and Timeline.Index is its length in the Raft log.
 
 // A registry gets its name and its first timeline when its cluster version rises above 1. Each write then
 // reports the timeline in which it was made.
@@ -98,7 +98,7 @@ func TestFirstTimelineBeginsAtClusterVersion2(t *testing.T) {
 	wantSameDump(t, "another node", dump(t, other), want)
 }
 
-// A timeline cannot claim to share more of the registry's log or of the Raft log than exists.
+// A new timeline is refused if its Position or Index lies beyond the end of the registry's log or the Raft log.
 func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -119,7 +119,7 @@ func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 	}
 }
 
-// At cluster version 1, the timeline command is unreadable, as it is for a release that predates it.
+// At cluster version 1, the store treats the timeline command as unreadable, just like a release that predates the command.
 func TestTimelineCommandNeedsClusterVersion2(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())

@@ -22,7 +22,7 @@ func (fx *fixture) logBadSignature(o registry.Signed) wire.Time {
 	return wire.Time(fx.now)
 }
 
-// wantHistories checks the result of VerifyHistories, both in a single call and resumed after each record.
+// wantHistories checks the result of VerifyHistories twice: with one call for all records, and with one call per record.
 func (fx *fixture) wantHistories(t *testing.T, want wire.HistoryCheck) {
 	t.Helper()
 	for _, inOneCall := range []bool{true, false} {

@@ -19,8 +19,8 @@ import (
 
 // These tests cover the cluster version, which says which commands and JSON members all nodes understand.
 
-// A committed command that this release cannot read stops the node, and changes nothing. Other nodes have applied the command, so
-// a node that merely rejected it would silently diverge from them.
+// If this release cannot read a committed command, the node stops and leaves its state unchanged. Other nodes have applied the
+// command, so a node that merely rejected it would silently diverge from them.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t) // later versions would reject these commands as unsigned

@@ -20,8 +20,8 @@ func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 	}
 }
 
-// The root zone is the signed list of countries, with a version for each of its two parts, root and targets. The store
-// logs a zone only if it is newer than the last one. The cases run in order on one store.
+// The root zone is the signed list of countries. Its two parts, "root" and "targets", each have a version. The store logs a zone
+// only if it is newer than the last one logged. The cases run in order on one store.
 func TestRootZoneIsLoggedOnlyIfNewer(t *testing.T) {
 	t.Parallel()
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))

@@ -10,11 +10,12 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Check verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from its rows, and compares both
-// with what is stored. If the log ends in a seal, the map must also have the root that the seal records. Last, it checks the
-// links: the intermediate hashes that are stored to speed up proofs.
+// Check verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from the map's rows, and compares
+// both with what is stored. If the log ends in a seal, the map must also have the root that the seal records. Last, Check
+// verifies the links, which are intermediate hashes stored to speed up proofs.
 //
-// readLeaves must return at least one leaf, beginning at position from. r must not change during the call.
+// The readLeaves function must return at least one leaf, beginning at the given position. The contents of r must not change
+// during the call.
 func Check(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]merkle.Leaf, error)) error {
 	stored, err := Load(r)
 	if err != nil {
@@ -82,8 +83,8 @@ func (s cancelableRows) Next() (merkle.Key, merkle.Row, error) {
 	return s.rows.Next()
 }
 
-// checkMap rebuilds the map from its rows, and compares the root with t.Map's. If last, the log's last leaf, is a seal, the root
-// must match that seal too.
+// checkMap rebuilds the map from its rows, and compares the root with that of t.Map. The argument "last" is the log's last leaf.
+// If it is a seal, the root must match the seal too.
 func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) error {
 	rows, err := openRows(r)
 	if err != nil {

@@ -28,7 +28,7 @@ type keyedRow struct {
 	row merkle.Row
 }
 
-// prefetched holds the rows of some buckets in key order. For these buckets, it implements merkle.Rows.
+// prefetched holds the rows of some buckets in key order. It implements merkle.Rows, but only for those buckets.
 type prefetched struct {
 	rows []keyedRow
 	next int

@@ -19,7 +19,7 @@ func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Change some stored subjects, regenerated from the seed that newFilledDB uses, and add as many new subjects.
+	// Change some of the stored subjects, and add as many new ones. The stored subjects are regenerated from newFilledDB's seed.
 	var leaves []merkle.Leaf
 	for _, seed := range [][32]byte{{}, {1}} {
 		random := rand.NewChaCha8(seed)

@@ -53,18 +53,19 @@ func (t Trees) PublishedMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map,
 	return t.Map.Update(t.PublishedSize, changes, rows, nil)
 }
 
-// linkSize is the size of a link: a row that holds one leaf of a strand, preceded by the strand's hash chain before that leaf.
+// linkSize is the size of a link. A link is a row with two parts: a strand's hash chain over its earlier leaves, and its next
+// leaf.
 //
-// A proof of the strand's last statement needs the chain before it. Without links, each proof would have to read all earlier
-// statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
+// A proof of a strand's last statement needs the chain over all earlier statements. Without links, each proof would have to read
+// them all, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
 const linkSize = 32 + merkle.LeafSize
 
 func linkKey(subject merkle.Key, before uint64) []byte {
 	return binary.BigEndian.AppendUint64(append([]byte{local, spaceLink}, subject[:]...), before)
 }
 
-// saveLink stores the link for leaf l, if l is an acceptance or withdrawal and not its strand's first leaf. before is the
-// strand's opening before l.
+// saveLink stores the link for leaf l, if l is an acceptance or withdrawal and is not its strand's first leaf. The argument
+// "before" is the strand's opening without l.
 func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	if before.Count == 0 || l.Type() != merkle.TypeAccepted && l.Type() != merkle.TypeWithdrawn {
 		return nil

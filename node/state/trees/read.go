@@ -18,8 +18,8 @@ func tileKey(level int, index int64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{local, spaceTile, byte(level)}, uint64(index))
 }
 
-// Tile implements merkle.Tiles. A tile is stored as one row for each time that it grew. Tile concatenates those rows, and returns
-// all hashes that the tile has so far.
+// Tile implements merkle.Tiles. Each time a tile grows, its new hashes are stored in a new row. Tile concatenates those rows, and
+// returns all hashes that the tile has so far.
 func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	from := tileKey(t.Level, t.Index)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: tileKey(t.Level, t.Index+1)})
@@ -41,8 +41,8 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	return hashes, nil
 }
 
-// rows iterates over the rows of the Merkle map in key order. There is one row for each subject, such as a record. It
-// implements merkle.Rows.
+// rows implements merkle.Rows. It iterates in key order over the Merkle map, which has one row for each subject, such as a
+// record.
 type rows struct{ it *pebble.Iterator }
 
 func openRows(r pebble.Reader) (rows, error) {

@@ -17,14 +17,14 @@ type Trees struct {
 	Log merkle.Log
 	Map merkle.Map // the map over all leaves of Log
 
-	// PublishedSize is the log size of the last published checkpoint, or 0 if there is none. Proofs are built against the map of
-	// that size, so each map row keeps its opening at that size as well as the newest one.
+	// PublishedSize is the log size of the last published checkpoint, or 0 if there is none. Proofs use the map as of that
+	// checkpoint, so each map row keeps both the subject's opening at that size and its newest opening.
 	PublishedSize int64
 }
 
-// local is the first byte of every key in this package: the prefix of the state's node-local rows. The second byte is a capital
-// letter, which no other local row uses. Releases that predate the log also exclude local rows from the state hash, so they can
-// still run on a state that has these rows.
+// local is the first byte of every key in this package. It marks the state's node-local rows. The second byte is a capital
+// letter, which no other local row uses. Releases that predate the log leave all local rows out of the state hash, so they can
+// still run on a state that has this package's rows.
 const local = 'l'
 
 // The second byte of a key identifies the kind of row.
@@ -86,8 +86,8 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// Append returns t extended by leaves, and adds the changed rows to b. r must contain the rows of t, so commit each call's batch
-// before the next call. Seals among the leaves extend the log, but do not change the map.
+// Append returns t extended by leaves, and adds the changed rows to b. The reader r must contain the rows of t, so commit each
+// call's batch before the next call. If one of the leaves is a seal, it extends the log but does not change the map.
 func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
@@ -96,8 +96,8 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 	return next, next.save(b)
 }
 
-// Seal is like Append, and then appends and returns a seal that covers all earlier leaves. The seal records the timeline number,
-// which changes with each restore, and time, in Unix milliseconds.
+// Seal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given timeline
+// number, which changes with each restore, and the given time, in Unix milliseconds.
 func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timeline uint64, time int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
@@ -115,7 +115,7 @@ func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, time
 	return next, seal, next.save(b)
 }
 
-// add updates the map for leaves, and appends them to the log. size is the log size that the new map belongs to.
+// add updates the map and appends leaves to the log. The new map is valid from the log size in the argument "size".
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
 	bySubject := sortedBySubject(leaves)
 	rows, err := prefetch(r, t.Map, bySubject)
@@ -141,8 +141,8 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 	return t, err
 }
 
-// changes computes the new opening of each subject that has one of these leaves, and adds the subject's row to b. The leaves and
-// the result are sorted by subject.
+// changes computes the new opening of each subject in bySubject, and adds the subject's row to b. Both bySubject and the result
+// are sorted by subject.
 func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.Change, error) {
 	changes := make([]merkle.Change, 0, len(bySubject))
 	for len(bySubject) > 0 {
