@@ -52,7 +52,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			},
 			{name: "node", backup: "backup", restore: "restore --config $settings --unverified", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
-			// The value of --min-free is appended below. No disk has 1000 TiB free, so the first backup fails.
+			// Each call appends a value for --min-free. The first backup demands 1000 TiB of free space, so it fails.
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
 			f.expectExit(program.ExitRefused, "is too full", backup+"1000TiB")
 			if last := f.lastBackup(server.name); last != 0 {
@@ -108,7 +108,7 @@ func (f *writerFixture) checkEncryptedRestore(restore, path string) {
 	}
 }
 
-// expectExit runs a command line, and expects an exit code and a text on stderr.
+// expectExit runs a command line. It must exit with code, and its stderr must contain text.
 func (f *writerFixture) expectExit(code int, text, line string) {
 	f.t.Helper()
 	if got, output := f.try(line); got != code || !strings.Contains(output, text) {

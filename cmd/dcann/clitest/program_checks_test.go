@@ -24,7 +24,7 @@ func TestChecksTable(t *testing.T) {
 	expectChecksInManual(t, "node", address)
 }
 
-// expectChecksInManual fails unless the manual lists exactly the checks that are in the metrics at this address.
+// expectChecksInManual fails unless the manual and the metrics served at address list the same checks for server.
 func expectChecksInManual(t *testing.T, server, address string) {
 	page, err := os.ReadFile("../../../docs/guides/monitoring.md")
 	if err != nil {

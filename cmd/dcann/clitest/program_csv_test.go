@@ -138,7 +138,8 @@ func deploymentCSV(t *testing.T) csvOutputs {
 	write(d.orgAdmin, "strand accept", append(strands, "--any-path")...)
 	write(d.orgAdmin, "strand withdraw", append(strands, "--yes")...)
 
-	// "org recheck" queries the domain of each active organisation. The new shop will be the only active one that has a domain.
+	// "org recheck" queries the domain of each active organisation. Suspend the old shop, so that only the new shop's local
+	// domain is queried.
 	domain := localDomain(t, http.NotFound)
 	company := []string{"--role", "recipient", "--domain", domain, "--use", "Marketing:" + purchases}
 	d.orgAdmin.mustRun("org", "status", "--yes", "--accreditation-key", d.accreditation, "--status", "suspended", string(d.shop.ID))

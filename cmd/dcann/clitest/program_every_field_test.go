@@ -70,7 +70,7 @@ func (f *fieldTest) recordValues(kind registry.RecordKind) fieldValues {
 func (f *fieldTest) passportValues(strand registry.Digest) fieldValues {
 	values := f.recordValues(registry.Passport)
 	values[".Keys.Use"] = []any{[]registry.Use{registry.UseGrant}, []registry.Use{registry.UseAuth}}
-	slices.Reverse(values[".Keys.Retired"]) // the DID document omits the uses of a retired key
+	slices.Reverse(values[".Keys.Retired"]) // keys start out unretired, as DID documents omit a retired key's uses
 	values[".Strands"] = []any{[]registry.Digest{strand}, []registry.Digest{registry.NewDecoy()}}
 	for _, field := range []string{".Name", ".LEI", ".Jurisdiction", ".Roles", ".Domain", ".Endpoints", ".Uses"} {
 		values[field] = otherKind
@@ -120,7 +120,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 			Organisation: new(wire.AccreditationStatus), AccreditedUses: r.Uses})
 	}
 	record.expectNoticed(t, "recorddiff.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
-		".Strands", ".Endpoints.Protocol") // dcann watch reports these only as a new operation
+		".Strands", ".Endpoints.Protocol") // for these two, "dcann watch" reports only that there is a new operation
 }
 
 func (f *fieldTest) checkOrganisation(id registry.ID, record filledValue[registry.Record]) {
@@ -130,8 +130,8 @@ func (f *fieldTest) checkOrganisation(id registry.ID, record filledValue[registr
 	expectFields(t, "resolver.cloneUses", use, want.Uses[0])
 	expectUnshared(t, "resolver.cloneUses", use, f.resolve(id).AccreditedUses[0])
 
-	// A change to any field invalidates the accreditation, except for the fields listed last, which the organisation may change
-	// freely.
+	// A change to any field invalidates the accreditation. The exceptions are Rotation, Keys and Endpoints, which the
+	// organisation may change freely.
 	record.expectNoticed(t, "registry.Record.SameIdentity or Purpose.Equal", func(r registry.Record) bool {
 		return !r.SameIdentity(&want) || !r.Uses[0].Equal(want.Uses[0])
 	}, ".Rotation", ".Keys", ".Endpoints")
@@ -259,7 +259,7 @@ func (f *fieldTest) sign(r registry.Record, strands ...registry.Disclosure) *reg
 	return op
 }
 
-// publish creates a record, accredits it if it is an organisation's, and waits for its proof.
+// publish creates a record and waits for its proof. If the record is an organisation, publish accredits it before waiting.
 func (f *fieldTest) publish(r registry.Record, strands ...registry.Disclosure) registry.ID {
 	created, err := f.node.Submit(f.t.Context(), f.sign(r, strands...).Bytes())
 	f.check(err)

@@ -34,8 +34,8 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
-// neverRead lists, by command name, flags that the call graph reaches but the command never reads. They occur only in branches
-// for other kinds of server, or for dcann config check.
+// neverRead lists, by command name, flags that the call graph reaches but the command never reads. The code that reads them runs
+// only for other kinds of server, or for "dcann config check".
 var neverRead = map[string][]string{
 	"dcann serve":        {"ca", "insecure", "proxy-all", "proxy-by-name"},
 	"dcann country pack": {"ca", "insecure", "proxy-all", "proxy-by-name", "timeout"},
@@ -46,8 +46,8 @@ var neverRead = map[string][]string{
 var stillAccepted = map[string][]string{"dcann demo": {"passphrase-file", "wallet"}}
 
 // TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds a static
-// call graph, walks it from each command, and compares the result with cli/help/flags.txt. It also checks that each command whose
-// effect annotation allows a prompt can reach one.
+// call graph, walks it from each command, and compares the result with cli/help/flags.txt. If a command's effect annotation
+// allows a prompt, the walk must also reach a prompt.
 func TestGlobalFlags(t *testing.T) {
 	t.Parallel()
 	if len(flagOfField) != len(program.SharedFlags()) {
@@ -229,7 +229,7 @@ func (i sourceFirst) Import(path string) (*types.Package, error) {
 var seesSession = regexp.MustCompile(`/dcann/(cmd/dcann|apps/gate/gatebackups|` +
 	`internal/backups|internal/keyring|node/provision|node/restore)(/|$)`)
 
-// loadCallGraph type-checks the packages that seesSession matches from source, and returns their call graph.
+// loadCallGraph type-checks the source of each package that matches seesSession, and returns the call graph of those packages.
 func loadCallGraph(t *testing.T) callGraph {
 	t.Helper()
 	list := exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Imports,Export", "../internal/root")
@@ -253,8 +253,8 @@ func loadCallGraph(t *testing.T) callGraph {
 		}
 		exports[p.ImportPath] = p.Export
 
-		// If a package imports one that was type-checked from source, it must be checked from source too. Its export data would
-		// otherwise duplicate the imported types.
+		// A package that imports a source-checked package must be checked from source too. Loading its export data instead would
+		// duplicate the imported types.
 		importsSource := slices.ContainsFunc(p.Imports, func(path string) bool { return imports.checked[path] != nil })
 		if !seesSession.MatchString(p.ImportPath) && !importsSource {
 			continue

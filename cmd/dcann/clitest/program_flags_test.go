@@ -90,7 +90,8 @@ func TestOptionsVariableOverridesSystemdUnitFlags(t *testing.T) {
 	}
 }
 
-// A backup's systemd service passes $OPTIONS and then a variable specific to its server. Both may set the same flag.
+// A backup's systemd service passes two variables: $OPTIONS, and then one with the options for a single server. Both may set the
+// same flag.
 func TestBackupServiceAcceptsEveryFlagTwice(t *testing.T) {
 	t.Parallel()
 	commands := workingCommands()

@@ -82,7 +82,7 @@ func (f guardFixture) expand(line string) []string {
 	return words
 }
 
-// callingServer redirects a command line to another server: to socket if it has --admin, and otherwise to the TCP address.
+// callingServer redirects a command line to another server. A line with --admin is sent to socket, and any other to address.
 func callingServer(args []string, address, socket string) []string {
 	if slices.Contains(args, "--admin") {
 		return withFlag(args, "--admin", "unix:"+socket)
@@ -122,7 +122,7 @@ func TestEveryCommandObeysTrustTimeoutAndRetry(t *testing.T) {
 				f.user = newPerson(t, f.address, "safe", "next")
 				if line := guardLines[name]; line != "" {
 					f.checkGuards(c, f.user.action(f.expand(line)...))
-				} else if prepare := guardAction(name); prepare != nil { // another test reports missing cases
+				} else if prepare := guardAction(name); prepare != nil { // another test fails if a command has no test case
 					f.checkGuards(c, prepare(f.proxyFixture))
 				}
 			})
@@ -165,7 +165,7 @@ func (f guardFixture) checkGuards(c *cobra.Command, a action) {
 		}
 	}
 
-	isBenchmark := strings.HasPrefix(c.CommandPath(), "dcann bench") // counts failed requests
+	isBenchmark := strings.HasPrefix(c.CommandPath(), "dcann bench") // a benchmark just counts failed requests
 	if listsFlag(c, "retry") && !isBenchmark {
 		code, output, took := run(withFlag(callingServer(args, freeAddress(t), filepath.Join(f.sockets, "none")), "--retry", "40s"))
 		if code != program.ExitUnavailable || took < 30*time.Second {

@@ -59,7 +59,7 @@ func TestBulkAcceptUsesCurrentStrand(t *testing.T) {
 // uninterrupted run.
 func TestBulkResolveResumesAfterInterruption(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// The connection breaks in the second batch. The fake registry's n counts lookups across both runs.
+		// The connection breaks in the second batch. The fake registry's lookup counter, n, keeps counting across both runs.
 		const rows, brokenAt = lists.MaxBatchItems + 200, lists.MaxBatchItems + 50
 		var asked atomic.Int64
 		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
@@ -97,7 +97,7 @@ func TestBulkResolveResumesAfterInterruption(t *testing.T) {
 	})
 }
 
-// The second run has already read some rows when it detects that the list has changed. It must resolve those rows too.
+// The input file changes between two runs. The second run notices only after it has read some rows, and must not drop them.
 func TestBulkResolveStartsOverIfInputChanged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))

@@ -54,7 +54,7 @@ func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	}
 }
 
-// expectRowForEachServer fails if c, or a command below it, runs a server that is not in servers.
+// expectRowForEachServer fails if c or one of its subcommands runs a server that is missing from the servers table.
 func expectRowForEachServer(t *testing.T, c *cobra.Command, servers []serverCase) {
 	for _, below := range c.Commands() {
 		expectRowForEachServer(t, below, servers)
@@ -95,7 +95,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	return p, ready
 }
 
-// expectDraining expects a server that is alive but not ready, and closes each connection after one response.
+// expectDraining checks that the server is alive but not ready, and that it closes each connection after one response.
 func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.Addresses) {
 	public := ready.HTTP + s.probePrefix
 	if err := p.Await(t.Context(), func() error { return checkResponse(public+"/readyz", `^503 `, 0) }); err != nil {
@@ -157,8 +157,7 @@ func pathsToWalk(t *testing.T, did string) []string {
 	return append(paths, files[len(files)/2].Path)
 }
 
-// walkPaths requests each path, and checks that every response has Cache-Control and that no cache may reuse an error without
-// revalidating it.
+// walkPaths requests each path. Every response must have a Cache-Control header, and an error must be no-store or no-cache.
 func walkPaths(t *testing.T, address string, paths []string) {
 	requests := []struct {
 		method string
@@ -185,7 +184,7 @@ func walkPaths(t *testing.T, address string, paths []string) {
 				wrong = append(wrong, fmt.Sprintf("%s %s %v: %d with %q", r.method, path, r.header, res.StatusCode, control))
 			}
 			if strings.HasPrefix(path, "/debug/pprof/") {
-				break // a profile takes a second
+				break // one request is enough, since each profile takes a second
 			}
 		}
 	}
@@ -225,7 +224,7 @@ func sendRequest(t *testing.T, transport *http.Transport, method, path string, h
 		t.Fatalf("%s %s: %v", method, path, err)
 	}
 	defer res.Body.Close()
-	if res.ContentLength >= 0 { // a stream may not end
+	if res.ContentLength >= 0 { // skip streams, which may never end
 		_, _ = io.Copy(io.Discard, res.Body)
 	}
 	return res

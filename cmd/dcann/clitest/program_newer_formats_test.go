@@ -37,7 +37,8 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 			return errorOfParse(registry.ParseSignedPolicy([]byte(signed.Compact())))
 		},
 	} {
-		// Version 2 is newer, also after an unknown member. An unknown member in version 1, or a quoted version, is malformed.
+		// Version 2 is reported as newer, even if an unknown member precedes it. An unknown member in version 1 is malformed, and
+		// so is a quoted version.
 		for text, newer := range map[string]bool{`{"v":2}`: true, `{"more":[1],"v":2}`: true, `{"v":1,"more":1}`: false, `{"v":"2"}`: false} {
 			expectNewer(t, name+" "+text, read(text), newer)
 		}
@@ -61,8 +62,8 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 	expectNewer(t, "no backup", backup("dcann archive x\n", "{}"), false)
 }
 
-// expectNewer requires err to be non-nil. If newer is set, err must mention a newer release and not damage. Otherwise it must not
-// mention a newer release.
+// expectNewer requires err to be non-nil. If newer is set, err must blame a newer release rather than damaged input. Otherwise it
+// must not mention a newer release.
 func expectNewer(t *testing.T, name string, err error, newer bool) {
 	t.Helper()
 	if err == nil {

@@ -53,8 +53,8 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	return true
 }
 
-// This test checks that, with --proxy-all, commands and servers reach an organisation's domain and a registry in the root zone.
-// Their public address is reachable only through the proxy, which connects every tunnel to the test's own server.
+// With --proxy-all, commands and servers must reach two external hosts: an organisation's domain, and a registry that the root
+// zone lists. Both have a public address that only the proxy can reach. The proxy connects every tunnel to the test's own server.
 func TestProxyAllFlagReachesExternalHostsThroughProxy(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // unroutable in the namespace
@@ -71,7 +71,8 @@ func TestProxyByNameFlagReachesExternalHostsWithoutDNS(t *testing.T) {
 	}
 }
 
-// checkOutboundProxy runs commands and servers with and without flag. The proxy must receive CONNECT requests only for hosts.
+// checkOutboundProxy runs commands and servers with and without the given flag. Every request to the proxy must be a CONNECT to
+// one of the given hosts.
 func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "org.pem", "online.pem", "auditor.pem")

@@ -53,8 +53,9 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 					return func() { f.check(os.Remove(filler)) }
 				})
 
-				// On a full disk, a command may succeed only if its file is optional or is updated in place.
-				if code == program.ExitOK && free == 0 && !row.optional && row.preserves == nil { // an existing file may have spare room
+				// On a full disk, a command may succeed only if its file is optional or is updated in place. An existing file may
+				// have spare room.
+				if code == program.ExitOK && free == 0 && !row.optional && row.preserves == nil {
 					t.Errorf("dcann %s succeeds on a full disk: expected a failure", row.line)
 				}
 				if code == program.ExitOK || row.slow {

@@ -53,7 +53,7 @@ var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|
 	`(WriteFile|WriteVia|Replace|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|Remove|RemoveAll|Truncate|CopyFS|Save|` +
 	`NewDraft|DraftFromFile)$|^bolt\.Open$`)
 
-// directWrites returns the file-writing, replacing and deleting functions that the Go source refers to.
+// directWrites returns the functions used in source that write, replace or delete a file.
 func directWrites(t *testing.T, source string) (found []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
@@ -121,7 +121,7 @@ func targetsOf(c *cobra.Command) map[string]program.OutputKind {
 	return targets
 }
 
-// Each command with an output path must be in writers, so that a new one cannot escape the tests.
+// Each command with an output path must be in the writers table, so that a new command cannot escape the tests.
 func TestEveryCommandThatWritesFileIsTested(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()
@@ -150,7 +150,8 @@ func TestOutputNeverOverwritesKeyOrRecoverySheet(t *testing.T) {
 	checked := 0
 	for _, c := range documentedCommands()[1:] {
 		for flag, kind := range targetsOf(c) {
-			if kind == program.DownloadFile || kind == program.ResumableFile || kind == program.BackupFile { // checked only after a request
+			// Commands check these kinds of path only after they have sent a request.
+			if kind == program.DownloadFile || kind == program.ResumableFile || kind == program.BackupFile {
 				continue
 			}
 			line := strings.Fields(c.CommandPath())[1:]

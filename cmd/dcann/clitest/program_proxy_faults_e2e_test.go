@@ -70,9 +70,9 @@ func (f *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	}
 }
 
-// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so after a
-// failed attempt it injects the next fault into the retry. It sets the action up again only if the action succeeded, a write lost
-// its response, or the retry skipped the targeted request.
+// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so a failed
+// attempt is simply retried with the next fault. The action is set up afresh in only three cases: it succeeded, a write lost its
+// response, or the retry skipped the targeted request.
 func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
 	tr := actionTrial{fixture: f, name: name, action: prepare(f)}
 	tr.baseline = f.try(tr.action, faultproxy.Rule{})
@@ -97,7 +97,7 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			tr.validate(got)
 		}
 
-		if !got.hit && isVirtual() { // in real time, the first run may have had to repeat a request
+		if !got.hit && isVirtual() { // in real time, the baseline may include a chance retry
 			f.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
 		if rule.Fault.Lost && isWrite(tr.baseline.requests[rule.Skip]) {
@@ -198,7 +198,7 @@ func nginxFrontend(t *testing.T) frontend {
 				handle = "return 444" // nginx hangs up
 			case http.StatusFound:
 				handle += " /maintenance"
-			case http.StatusOK: // a static file has an ETag, like a gate's
+			case http.StatusOK: // serve a static file, so that the response has an ETag as a gate's does
 				writeText(t, filepath.Join(pages, fault.Name), fault.Body)
 				handle = fmt.Sprintf("default_type %q; alias %q", fault.Type, filepath.Join(pages, fault.Name))
 			}

@@ -70,7 +70,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		fmt.Sprintf("%s  accepted %s  owner\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s  grant",
 			ann, annStrand, bob, bobStrand), append(accept, "--provider", vault, list)...)
 
-	// Resolving the list appends columns to each row. In an expected output, TIME stands for any timestamp.
+	// Resolving the list appends columns to each row. In the expected output, TIME stands for any timestamp.
 	p.writeFile("wallet/trust.txt", p.mustRun("trust")+"\n")
 	if annStrand[0] == '-' { // CSV output escapes what looks like a formula
 		annStrand = "'" + annStrand
@@ -82,8 +82,8 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 "B;b";%s ;shop;active;shop=https://a.example/grant/;;;TIME;`, ann, annStrand, key.Public().Multikey(), strings.ToUpper(bob)),
 		"resolve", list, "-o", "csv")
 
-	// The first watch prints no change. Then the vault moves and withdraws Bob's strand. A watch that cannot reach the
-	// registry must not lose these changes.
+	// The first "dcann watch" prints no change. Then the provider changes its endpoint and withdraws Bob's strand. The second run
+	// cannot reach the registry, and the third must still print both changes.
 	watch := []string{"watch", "--until-now", list}
 	p.expectResult(program.ExitOK, "", watch...)
 	p.mustRun("org", "update", "--yes", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
@@ -113,8 +113,8 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	}
 }
 
-// A provider manages a running gate with the subcommands of dcann gate. expectGate takes the expected exit code, a part of
-// the expected output, and then the arguments.
+// A provider manages a running gate with the subcommands of "dcann gate". expectGate takes the expected exit code, a part of the
+// expected output, and then the arguments.
 func TestGateProviderCommands(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "")
@@ -130,7 +130,7 @@ func TestGateProviderCommands(t *testing.T) {
 		return nil
 	})
 
-	// An invitation admits Alice, who then has one file, a.txt.
+	// Alice joins with an invitation, and stores one file, a.txt.
 	f.expectGate(program.ExitUsage, "a positive duration", "invite", "--valid", "0s")
 	code, _, _ := strings.Cut(f.expectGate(program.ExitOK, "valid for one passport", "invite"), "\n")
 	c := f.onboardAlice(code)
@@ -159,7 +159,7 @@ func TestGateProviderCommands(t *testing.T) {
 	f.expectGate(program.ExitOK, "removed", "place", "remove", "--yes", f.path)
 	c.expectShopRead(name, grant.Revoked)
 
-	// A folder's path may equal the name of a monitoring route, such as metrics, but not the gate's own dcann/readyz.
+	// A folder may have the path "metrics", although a monitoring route has that name. The gate reserves "dcann/readyz", however.
 	f.expectGate(program.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
 	f.expectGate(program.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
 	f.path = "metrics"

@@ -19,7 +19,7 @@ func TestUnansweredMovePrintsRetryCommandLast(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 
-		// The destination is a real registry behind a proxy, which reports it as federated.
+		// The passport moves to a real registry. A proxy in front of that registry reports it as federated.
 		abroad, _ := devNode(t, func(c *node.Config) { c.Country = "xb" })
 		target, err := url.Parse(abroad)
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 
 const willHold = "will be held"
 
-// plantBackupFromClone creates an empty file named after the backup at the path like, but with a later time and position. This
-// imitates a backup from a clone of the server that has accepted further writes. Servers read only the file's name.
+// plantBackupFromClone imitates a backup from a clone of the server that has accepted further writes. It creates an empty file,
+// because servers read only the name. The name is that of an existing backup (like), with a later time and position.
 func plantBackupFromClone(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))
@@ -45,7 +45,7 @@ func checkCloneBackupCausesNoHold(t *testing.T, name string) {
 	}
 }
 
-// The backup job's clock is a minute fast, so the time in the backup's name falls after the server has stopped.
+// The backup job's clock is a minute fast, so the backup appears to have been taken after the server stopped.
 func checkFastBackupClockCausesNoHold(t *testing.T, name string) {
 	c := newRealCountry(t)
 	s := c.server(name)

@@ -22,10 +22,10 @@ import (
 // a glob, and a trailing < FILE redirects standard input. An empty variable is treated as unset. These commands replace
 // testscript's exec, kill and wait:
 //
-//	[!] run dcann …     run a command and expect success, or with ! failure
-//	start NAME dcann …  run a server in the background
-//	halt NAME           stop the server and expect exit code 0; its log becomes stderr
-//	later               advance virtual time by ten seconds, so that timestamped files get new names
+//	[!] run dcann …      run a command; it must succeed, or fail if ! is given
+//	start NAME dcann …   run a server in the background
+//	halt NAME            stop the server and expect exit code 0; its log becomes stderr
+//	later                advance virtual time by ten seconds, so that timestamped files get new names
 func TestScripts(t *testing.T) {
 	for name, file := range scriptsIn(t, "testdata/script") {
 		t.Run(name, func(t *testing.T) {

@@ -120,7 +120,7 @@ func TestConfigCheckNeedsNoTemporaryDirectory(t *testing.T) {
 	})
 }
 
-// writeGateSettings writes a gate's configuration with these further lines, and returns its path.
+// writeGateSettings writes a gate's configuration file, appends lines to it, and returns its path.
 func writeGateSettings(p *person, lines string) string {
 	key := p.writeFile("gate.pem", string(rogue.Must(testkit.Key().PEM())))
 	return p.writeFile("gate.yaml", fmt.Sprintf("provider: %s\nsign-key: %s\ndata: gate\nadmin: off\n%s", unregisteredID, key, lines))

@@ -124,18 +124,19 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 		t.Errorf("after the refusals, the directory has %q, want %q", files(), earlier)
 	}
 
-	// This server has made backups, so "config check" must warn the operator, before an upgrade, that later backups will fail.
+	// This server has made backups before, and its next ones will fail. "config check" must say so, to warn the operator before
+	// an upgrade.
 	c.resultOf("config check %s", s.config).expect(program.ExitUsage, "backup-recipients is not set", "age-keygen", "none")
 
-	// With "--to -", the command fails but still writes the backup. Otherwise the pipeline's last command would silently store an
-	// empty file.
+	// With "--to -", the command fails but still writes the backup. If it wrote nothing, the pipeline's last command would
+	// silently store an empty file.
 	var piped strings.Builder // commandResult trims stdout, but a backup may end in a whitespace byte
 	c.stdoutCopy = &piped
 	backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
 	c.stdoutCopy = nil
 	c.runLine("backup show %s", c.writeFile("piped.backup", piped.String()))
 
-	// A classic and a post-quantum key cannot encrypt one file.
+	// age cannot encrypt one file to both a classic key and a post-quantum key.
 	mixed := newRecipient(t) + ", " + rogue.Must(age.GenerateHybridIdentity()).Recipient().String()
 	mixedConfig := s.config + ".mixed"
 	writeText(t, mixedConfig, textOf(s.config)+"\nbackup-recipients: ["+mixed+"]\n")
@@ -233,8 +234,8 @@ func checkNodeRollback(t *testing.T, _ string) {
 	c.runLine("passport create --rotation ./sign.pem")
 	full := c.runLine("backup --config %s --min-free 0", s.config)
 
-	// A healthy node must start despite its own backups, a backup from a test restore's timeline, or an unreachable backup
-	// directory.
+	// None of these may stop a healthy node from starting: its own backups, a backup from a test restore's timeline, or an
+	// unreachable backup directory.
 	otherTimeline := regexp.MustCompile(`\w{12}-\d+\.backup`).ReplaceAllString(full, "0123456789ab-99999.backup")
 	writeText(t, otherTimeline, "")
 	s.stop()
@@ -348,8 +349,8 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
 	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
 
-	// The custom file name contains no timeline, and the gate's record of its timeline was lost with the data, so --timeline is
-	// required.
+	// --timeline is required, because the timeline is known from nowhere else. This backup's custom file name omits it, and the
+	// gate's data directory is lost.
 	g.expectGate(program.ExitRefused, "--timeline", "restore", own)
 	timeline := regexp.MustCompile(`Z-(\w{12})`).FindStringSubmatch(dated)[1]
 

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// BenchmarkAcceptAbroad runs dcann strand accept for a provider in country xa and 1,000 strands in country xz. Run it with
+// BenchmarkAcceptAbroad runs "dcann strand accept" for a provider in country xa and 1,000 strands in country xz. Run it with
 // -benchtime 1x. It sums the body sizes of all requests to xz, including rejected ones. The baseline is the size of the
 // provider's bundle.
 func BenchmarkAcceptAbroad(b *testing.B) {

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This test makes a real gate send every successful response in the OpenAPI file. The fixture f is also the HTTP transport, and
-// validates each response against that file.
+// This test makes a real gate send every success response that the OpenAPI file defines. The fixture f serves as the HTTP
+// transport, and validates each response against that file.
 func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
@@ -81,7 +81,7 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 		f.check(err)
 		f.check(c.DeletePlace(ctx, "purchases", f.path))
 
-		// An invitation with folders needs an upstream, so restart the gate with one and with a new data directory.
+		// An invitation with folders needs an upstream, so restart the gate with an upstream and a new data directory.
 		f.stop(os.Interrupt)
 		files := newStorage(t)
 		f.start("--upstream", files.url, "--data", f.file("other"), "--revocations", f.file("other-journal"))
@@ -107,7 +107,7 @@ func TestEveryGateErrorReasonIsInOpenAPI(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range regexp.MustCompile(`Reason = "(.+?)"`).FindAllStringSubmatch(string(text), -1) {
-			if r := grant.Reason(m[1]); r != vault.Unreachable && r != vault.WrongGate { // client-side errors only
+			if r := grant.Reason(m[1]); r != vault.Unreachable && r != vault.WrongGate { // only clients produce these two
 				want[m[1]] = strconv.Itoa(vault.StatusOf(r))
 			}
 		}

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// gateRound records one round of a client, and which of its steps the gate acknowledged. The steps are: store a file, deposit a
-// grant, read the file as the shop, and in half of the rounds revoke the grant.
+// gateRound records one round of a client's steps, and which of them the gate acknowledged. A round stores a file, deposits a
+// grant, and reads the file as the shop. Half of the rounds then revoke the grant.
 type gateRound struct {
 	file, content         string
 	grant                 grant.Name
@@ -194,7 +194,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 		fresh = append(fresh, unread())
 	}
 
-	// Uploads are refused first, so that there is room for receipts and revocations.
+	// As the disk fills, the gate refuses uploads first, to keep room for receipts and revocations.
 	fillDisk(t, disk, 12<<20)
 	if err := round(1000); !errors.Is(err, vault.Full) {
 		t.Errorf("an upload below --min-free: %v: expected %v", err, vault.Full)
@@ -213,7 +213,8 @@ func TestGateOnAFullDisk(t *testing.T) {
 	_, err := c.Revoke(t.Context(), name)
 	f.check(err)
 
-	// Now any write may fail. The store still has some free pages, so go on until they are used up.
+	// The disk is completely full, so any write may fail. The database still has some free pages, so keep writing until they are
+	// used up.
 	filler := fillDisk(t, disk, 0)
 	refused := 0
 	for i := range fresh {

@@ -52,7 +52,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	f.check(err)
 	f.stop(syscall.SIGTERM)
 
-	// The migration needs the real journal, from which it replays that revocation.
+	// The migration needs the gate's existing journal, to replay the revocation made after the backup.
 	f.expectGate(program.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store,
 		"--revocations", f.file("new"), backup)
 	f.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
@@ -140,8 +140,8 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		t.Error("the ready file is still there")
 	}
 
-	// The watchdog sends SIGABRT, on which a Go program exits with status 2 by default. The unit forbids a restart after status
-	// 2, so its environment must make the gate die by the signal instead.
+	// The watchdog sends SIGABRT, which by default makes a Go program exit with status 2. The unit does not restart the gate
+	// after status 2, so the unit's environment must make the gate die by the signal instead.
 	unit := f.expectGate(program.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
 	f.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
 	f.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
@@ -217,8 +217,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	}
 }
 
-// The erase command lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because the
-// erasure may still find and delete some.
+// "gate customer erase" lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because
+// the erasure may still find and delete orphans.
 func TestErasingAsksForConfirmationIfOrphansAreUnknown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
@@ -230,7 +230,7 @@ func TestErasingAsksForConfirmationIfOrphansAreUnknown(t *testing.T) {
 		requests, _ := proxy.Clear()
 		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
 
-		// Repeat the command with a truncated response to that request.
+		// Repeat the command, but truncate the response that lists the orphans.
 		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
 		code, output := f.try(erase)
 		sent, _ := proxy.Clear()

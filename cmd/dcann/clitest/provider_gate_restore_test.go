@@ -27,7 +27,7 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 		f.check(err)
 		writeText(t, dir+"/journal-20000101T000000Z", string(frozen))
 
-		// The last revocation is copied only after the gate has stopped.
+		// The last revocation reaches the backup directory only after the gate has stopped.
 		_, err = c.Revoke(t.Context(), revoked)
 		f.check(err)
 		f.stop(os.Interrupt)
@@ -47,7 +47,7 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 		restore("restore again with --accept-journal-copy", dir)
 		restore(`"paused": 1`, dir, "--accept-journal-copy", copied.Add(time.Second).Format(time.RFC3339))
 
-		// Scripts written for 0.14.0 pass --replay for each journal that "backup list" prints. That must still work.
+		// Scripts written for 0.14.0 pass --replay for each journal that "backup list" prints. Such scripts must still work.
 		named := []string{f.mustRun("backup", "list", "--newest", dir)}
 		for line := range strings.Lines(f.mustRun("backup", "list", dir)) {
 			if fields := strings.Fields(line); fields[0] == "journal" {
@@ -91,7 +91,7 @@ func TestGateTestRestorePicksSameBackupAsRealRestore(t *testing.T) {
 		}
 		expect(true)
 
-		// Only the backup with files is too old.
+		// Of the two backups, only the one that includes file contents is older than --max-age.
 		expect(false, "--max-age", "1m")
 		f.check(os.WriteFile(f.file("backups.yaml"), []byte("upstream: http://127.0.0.1:1"), 0o600))
 		expect(true, "--max-age", "1m", "--config", f.file("backups.yaml"))
@@ -144,7 +144,8 @@ func TestGateRestoreExplainsSkippedOrDamagedBackupFiles(t *testing.T) {
 	})
 }
 
-// A script can stop a small gate, restore it and back it up again within the same second as the journal's last change file.
+// A script can be fast enough to do all of this in one second: write the journal's last change file, stop the gate, restore it,
+// and back it up again.
 func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -203,7 +204,7 @@ func TestGateRestoreCanSkipAbandonedTimeline(t *testing.T) {
 		f.expectGate(program.ExitOK, "restored", "restore", data, journal, dir)
 		f.start(data, journal)
 		f.backUpTo(dir, "-whole-", "--journal", journal)
-		time.Sleep(3 * time.Second) // a gate rejects sign-ins dated at the time of its restore
+		time.Sleep(3 * time.Second) // a gate rejects sign-ins timestamped at the moment of its restorets restore
 		f.client().mustRevoke(name)
 		f.stop(os.Interrupt)
 
@@ -256,7 +257,7 @@ func TestGateRestoreKeepsRevocationLostInDiskRollback(t *testing.T) {
 		f.expectGate(program.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
 		f.expectGate(program.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
 		f.start("--data", f.file("new"))
-		time.Sleep(3 * time.Second) // a gate rejects sign-ins dated at the time of its restore
+		time.Sleep(3 * time.Second) // a gate rejects sign-ins from the moment of its restore
 		c.expectShopRead(revived, grant.Revoked)
 	})
 }
@@ -295,8 +296,8 @@ func TestUnattendedTestRestoreFailsIfJournalIsOld(t *testing.T) {
 	})
 }
 
-// A gate restored for a test has erased Alice, and has copied its journal into production's backup directory. Production has
-// revoked one of her grants. A restore must replay only production's journal.
+// Production's backup directory holds two journals. Production's own journal revokes one of Alice's grants. The other comes from
+// a gate that was restored for a test, and erases Alice. A restore must replay only production's journal.
 func TestGateRestoreDoesNotGuessTimelineOfRenamedBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -329,7 +330,7 @@ func TestGateRestoreDoesNotGuessTimelineOfRenamedBackup(t *testing.T) {
 		restore(program.ExitOK, onlyOwn, "--no-changes")
 		restore(program.ExitUsage, "leave out --timeline", "--no-changes", "--timeline", own)
 
-		// The machine is lost with its journal.
+		// The machine is lost, and the journal with it.
 		f.check(os.Remove(f.file("revocations")))
 		restore(program.ExitRefused, "--no-changes")
 		restore(program.ExitOK, onlyOwn, "--timeline", own)

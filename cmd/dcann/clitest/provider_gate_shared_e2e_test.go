@@ -23,18 +23,18 @@ func TestGateMovesToSharedStores(t *testing.T) {
 		"--bucket-endpoint", endpoint}
 
 	f := newGateFixture(t, "")                           // with the default data directory
-	for _, server := range []string{"store", "bucket"} { // "gate check" must leave no row: the restore below needs an empty database
+	for _, server := range []string{"store", "bucket"} { // "gate check" must leave the database empty for the restore below
 		f.expectGate(program.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
 
-	// Back up a gate on local stores, with one file and one grant.
+	// Back up a gate that uses local storage and holds one file and one grant.
 	f.start()
 	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 	name := c.mustDepositGrant()
 	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
 	f.stop(syscall.SIGTERM)
 
-	// The gate refuses to start on the shared stores while its local database has data.
+	// The gate refuses to start with PostgreSQL and the bucket while its local database has data.
 	f.expectGate(program.ExitUsage, "gate.db has some", shared...)
 	f.check(os.RemoveAll(f.file("data")))
 	f.expectGate(program.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)
@@ -44,7 +44,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	sibling := f.ready.Load()
 	c.expectShopRead(name, "") // no refusal: the read succeeds
 	shop := c.shopSession(name)
-	_, err := c.readFile(shop, "a.txt") // so the shop has a token from the sibling
+	_, err := c.readFile(shop, "a.txt") // gets the shop a token from the sibling
 	f.check(err)
 
 	// A revocation at one gate must take effect at the other.

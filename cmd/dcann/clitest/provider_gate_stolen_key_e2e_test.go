@@ -41,7 +41,7 @@ func (z *cutOffZone) RoundTrip(r *http.Request) (*http.Response, error) {
 	return z.Transport().RoundTrip(r)
 }
 
-// follower returns a new follower of the root zone that has loaded it.
+// follower returns a new federation.Follower that has already loaded the root zone.
 func (w *twoCountries) follower() *federation.Follower {
 	root, err := os.ReadFile(w.zone + "/1.root.json")
 	w.check(err)
@@ -62,8 +62,8 @@ func (f *twoCountries) withPublicStrand(registryURL string) string {
 	return id
 }
 
-// Declaring a signing key stolen voids the provider's acceptances of strands. With a new key, the gate must accept them again by
-// itself, also in a country that is unreachable at first.
+// Declaring a signing key stolen voids the provider's acceptances of strands. Once it has a new key, the gate must accept the
+// strands again automatically. That includes a strand in a country that is unreachable at first.
 func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	t.Parallel()
 	f := newTwoCountries(t)

@@ -53,7 +53,7 @@ func TestCustomerCanBeBilledAndErased(t *testing.T) {
 			return nil
 		})
 
-		// A later month has no usage, and an earlier one has no row.
+		// The bill for a future month shows no usage. The bill for a month before Alice joined has no row for her.
 		f.expectGate(program.ExitOK, ",2099-01,0,0,0\n", "customer", "list", "--month", "2099-01", "-o", "csv")
 		bill := f.expectGate(program.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv")
 		if strings.Contains(bill, alice) {
@@ -217,7 +217,7 @@ func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 			t.Errorf("the backup of an empty store: %s: expected it not to be called verified", output)
 		}
 
-		// The stored files are orphans now. An erasure reports those whose owner is unknown.
+		// The stored files are orphans now. An erasure reports any orphan whose owner is unknown.
 		unknown := strings.Repeat("a", 26)
 		writeText(t, f.dataFile("files/a/"+unknown), "of an earlier release")
 		f.expectGate(program.ExitOK, " traceable", "file", "orphans", "--passport", alice)

@@ -130,7 +130,7 @@ func TestInviteRejectsAccountsWithOverlappingFolders(t *testing.T) {
 			"bob;;a/1;\n", "bob;;/a/1/;\n", "bob;;a/1/x;\n", "bob;;a/1/missing;\n", "bob;;a\\1;\n", "bob;;a/1;much\n", ";;a/1;\n",
 			"J\xfcrgen;;a/1;\n", "bob;Meier; Sons;a/1;\n", "bob;a/1\n", "bob;;b;much\nbob;;a/1;\n",
 		} {
-			// The second list has the two accounts in different batches.
+			// In the second list, 300 filler rows put the two accounts in different batches.
 			for _, rows := range []string{other + anna, anna + strings.Repeat(";no account;;\n", 300) + other} {
 				p.writeFile("accounts.csv", header+rows+neighbour)
 				p.expectExit(program.ExitUsage, `the folder "a/1" repeats or overlaps`, p.words(inviteAccounts)...)

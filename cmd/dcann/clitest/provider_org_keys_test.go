@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A strand resolves to its URL only while the provider's acceptance is valid. The acceptance survives the replacement and then
-// the removal of the key that signed it (old.pem, with the ID sign-1). Declaring that key stolen voids it.
+// A strand resolves to its URL only while the provider's acceptance is valid. The acceptance is signed with old.pem, whose key ID
+// is sign-1. It stays valid when that key is replaced, and when it is later removed. Only declaring the key stolen voids it.
 func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)

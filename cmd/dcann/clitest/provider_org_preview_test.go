@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A destructive change must be spelled out in a direct update, in each step of offline signing, and in the history. Each case
-// starts from the previous case's result. old.pem has the key ID sign-1, and new.pem gets sign-2.
+// A destructive change must be spelled out in three places: by a direct update, at each step of offline signing, and in the
+// history. Each case starts from the previous case's result. old.pem has the key ID sign-1, and new.pem gets sign-2.
 func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -38,8 +38,8 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	})
 }
 
-// When a key is replaced offline, its retirement must not be dated to when the change was prepared. That would void everything
-// that the key signs before the change is submitted.
+// An offline change is prepared some time before it is submitted. If it replaces a key, the key must not count as retired from
+// the time of preparation. That would void everything that the key signs in between.
 func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)

@@ -57,8 +57,8 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 	})
 }
 
-// explore searches the explorer for typed, and checks that the page contains each string in want. A string that starts with "!"
-// must be absent. HTML tags are replaced by spaces first.
+// explore searches the explorer for the given text, and checks that the page contains each string in want. A string that starts
+// with "!" must be absent. HTML tags are replaced by spaces first.
 func (a *applicants) explore(typed string, want ...string) {
 	a.t.Helper()
 	page := browse(a.t, a.registryProxy.URL+"/explorer/record?id="+url.QueryEscape(typed), nil, http.StatusOK, "")
@@ -91,7 +91,7 @@ func TestExplorerShowsConsistentOrganisationStatus(t *testing.T) {
 		const reason = "no &lt;b&gt;papers&lt;/b&gt;"
 		expect("Status Declined Reason "+reason, banner)
 
-		// The page shows a decision's reason only next to that decision.
+		// The page shows a reason only next to the registry decision that gave it.
 		a.update(id, "--name", "Firm")
 		expect("Status Awaiting review Registry", banner, "Registry decision Declined", "Reason: "+reason+" Operation 0")
 		decide("active", "papers checked")

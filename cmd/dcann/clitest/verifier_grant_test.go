@@ -70,7 +70,8 @@ func TestVerifyGrantOffline(t *testing.T) {
 		p.expectExit(program.ExitUsage, "dcann prove "+alice, "verify", file)
 		verify(prove(bob), file).expect(program.ExitUsage, "dcann prove "+alice)
 
-		// A retired key causes a warning, and cannot sign later grants. All grants of a removed key are rejected.
+		// A retired key's earlier grants pass with a warning, and its later grants are rejected. All grants of a removed key are
+		// rejected.
 		p.mustRun("passport", "update", "--key", p.file("owner.pem"), "--retire", "grant-1", alice)
 		time.Sleep(2 * time.Minute)
 		verify(prove(alice), file).expect(program.ExitOK, "WARNING    the key grant-1 was retired")

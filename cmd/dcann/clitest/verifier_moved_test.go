@@ -19,7 +19,7 @@ func TestMovedPassportIsStillVerifiable(t *testing.T) {
 		verifyIn("xb")
 		e.expectExit(1, "which the trust file does not name", e.words("verify --trust ./trust.txt --at seal ./before.json")...)
 
-		// The passport moves back to xa, after a restore there has started a new log.
+		// A restore starts a new log in xa. Then the passport moves back to xa.
 		e.backUp("xa")
 		e.restore("xa")
 		e.do("xb", "move --key ./phone --to xa")

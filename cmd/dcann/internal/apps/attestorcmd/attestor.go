@@ -1,4 +1,4 @@
-// Package attestorcmd implements dcann attestor: the settings and commands for the server in package attestor.
+// Package attestorcmd implements "dcann attestor": the settings and commands for the server in package attestor.
 package attestorcmd
 
 import (
@@ -253,7 +253,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 	if err != nil {
 		return nil, cmp.Or(c.Accounts.Close(), err)
 	}
-	handler.Refresh(ctx) // now, so that a healthy start logs no warning
+	handler.Refresh(ctx) // refresh at once, so that a healthy start logs no warning
 
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.AccountLink, error) {

@@ -126,7 +126,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 
 func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks, error) {
 	transport, err := env.Session.Network().Transport()
-	if !r.AllowPrivate { // package company still allows localhost if both parties are in test countries
+	if !r.AllowPrivate { // between test countries, package company allows localhost anyway
 		transport, err = env.Session.Network().PublicOnlyTransport()
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ func (a *companyOptions) addKeyFlags(c *cobra.Command) {
 	a.session.Zone.Add(c.Flags())
 }
 
-// addVaultFlags adds the flags of a command that contacts a vault, and returns c. c.RunE must already be set.
+// addVaultFlags adds the flags that a command needs to contact a vault, and returns c. c.RunE must already be set.
 func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
 	a.addKeyFlags(c)
 	c.Flags().BoolVar(&a.private, "allow-private", false, "allow vaults at private or loopback addresses (DCANN_ALLOW_PRIVATE)")
@@ -50,7 +50,8 @@ func newGrantOptions(s *program.Session) grantOptions {
 	return grantOptions{companyOptions: companyOptions{session: s}}
 }
 
-// withCompany calls run with a client that signs as the company id. replaced becomes company.Options.OnReplaced, and may be nil.
+// withCompany calls run with a client that signs as the company with the given id. The replaced callback is passed on as
+// company.Options.OnReplaced, and may be nil.
 func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
 	key, err := a.session.Keyring().Key(a.keyFile)
@@ -115,7 +116,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	return a.withCompany(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })
 }
 
-// withAccess is like withGrant, but resumes access under the grant, and so fails if the grant has ended.
+// withAccess is like withGrant, but also opens a company.Access for the grant. It therefore fails if the grant has ended.
 func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access) error) error {
 	return a.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
 		access, err := c.Resume(ctx, g)

@@ -26,8 +26,8 @@ import (
 // fileURL returns the URL of a file in the strand at location.
 func fileURL(location, name string) string { return location + (&url.URL{Path: name}).EscapedPath() }
 
-// onlyLocation returns the location of the grant's only strand. If there are several, it returns an error that says what to do
-// instead.
+// onlyLocation returns the location of the grant's only strand. If the grant has several strands, it returns an error that
+// includes the advice in the instead parameter.
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {

@@ -109,7 +109,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 // maxAppended limits, in bytes, how much input "dcann fetch append" holds in memory.
 const maxAppended = 64 << 20
 
-// appendRecords implements dcann fetch append --shape.
+// appendRecords implements "dcann fetch append --shape".
 func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.location != "" || opts.mediaType != "" {
 		return errtag.Usagef("--location and --type cannot be used with --shape, " +

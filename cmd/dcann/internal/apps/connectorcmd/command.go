@@ -1,4 +1,4 @@
-// Package connectorcmd implements dcann connector and its subcommands. settings.go has the settings, and role.go starts the
+// Package connectorcmd implements "dcann connector" and its subcommands. settings.go has the settings, and role.go starts the
 // server.
 package connectorcmd
 

@@ -27,11 +27,12 @@ var settingsTemplate string
 // noCompany is the placeholder line in newly generated settings, which is replaced once the company is registered.
 const noCompany = `company: ""`
 
-// datedScopes maps a scope to its shape. init offers these scopes in addition to the standard OpenID Connect ones.
+// datedScopes maps a scope to its shape. "dcann connector init" offers these in addition to the standard OpenID Connect scopes.
 var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
 	"listening": "listening", "viewing": "viewing"}
 
-// firstSettings holds the flags that apply only when init creates the settings file. settings.tmpl reads the exported fields.
+// firstSettings holds the flags that apply only when the command creates the settings file. settings.tmpl reads the exported
+// fields.
 type firstSettings struct {
 	Company, SignKey, URL, Webhook, Purpose, Life, Retention string
 	Scopes, RedirectURIs                                     []string

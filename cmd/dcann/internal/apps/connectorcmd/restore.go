@@ -114,8 +114,8 @@ func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) 
 	return restored, nil
 }
 
-// announceContacts lists the webhooks and vaults that the restored connector will call. It always warns, because it cannot detect
-// whether the original connector is still running.
+// announceContacts lists the webhooks and vaults that the restored connector will call. It always warns the operator to stop the
+// original connector, because it cannot detect whether that connector is still running.
 func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Rows) {
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
@@ -146,8 +146,8 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	}
 }
 
-// webhookOrigins returns the scheme and host of each application's webhook URL, whose other parts may be secret. known is false
-// if the applications setting is missing or invalid, which must not fail a restore.
+// webhookOrigins returns the scheme and host of each application's webhook URL. The rest of a URL may be secret. known is false
+// if the "applications" setting is missing or invalid. That is not an error, so that the restore can go on.
 func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	entries, err := r.applications.Entries()
 	if err != nil || len(entries) == 0 {

@@ -75,7 +75,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 func TestSharedStoreIsPutOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
 		name                string
-		lostOwn, lostOthers bool // the rollback undoes this connector's, or the other's, latest backup
+		lostOwn, lostOthers bool // the rollback goes behind this connector's latest backup, or the other connector's
 		isHeld              bool
 	}{
 		{name: "healthy"},

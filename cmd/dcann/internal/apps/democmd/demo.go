@@ -1,4 +1,4 @@
-// Package democmd implements dcann demo. The scenarios are in package demo.
+// Package democmd implements "dcann demo". The scenarios are in package demo.
 package democmd
 
 import (
@@ -72,7 +72,7 @@ No data leaves this machine, and nothing is kept without --data.`,
 	return c
 }
 
-// serverVariables returns the environment for the demo's servers: that of this process, without DCANN_ variables and
+// serverVariables returns the environment for the demo's servers: this process's environment without DCANN_ variables and
 // NOTIFY_SOCKET.
 func serverVariables(s *program.Session) (env []string) {
 	for name, value := range s.Env {

@@ -85,7 +85,7 @@ func (r *report) add(server, test, note string, err error) {
 	*r = append(*r, f)
 }
 
-// addSettings adds the store's check of its server's configuration, if the store implements storage.Checker.
+// addSettings adds a finding about the configuration of the store's server, if the store implements storage.Checker.
 func (r *report) addSettings(ctx context.Context, server string, store any) {
 	if checker, ok := store.(storage.Checker); ok {
 		warnings, err := checker.Check(ctx)
@@ -98,7 +98,7 @@ func (r report) print(w io.Writer) {
 	for _, f := range r {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", f.Server, f.Test, strings.TrimSuffix(f.Result+": "+f.Detail, ": "))
 	}
-	_ = table.Flush() // Show returns the error of w
+	_ = table.Flush() // Show reports any write error
 }
 
 // try tests each configured remote store: the database, the bucket and the upstream.

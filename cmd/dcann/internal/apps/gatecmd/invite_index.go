@@ -26,7 +26,8 @@ var (
 	folderBucket = []byte("folders") // folderKey + "\x00" + account hash -> line number
 )
 
-// newListIndex creates an index in dir. It unlinks the file at once, so that not even a kill leaves it behind.
+// newListIndex creates an index in dir. It unlinks the file at once, so that nothing is left behind even if the process is
+// killed.
 func newListIndex(dir string) (*listIndex, error) {
 	file, err := os.CreateTemp(dir, ".dcann-invite-")
 	if err != nil {

@@ -27,7 +27,7 @@ import (
 
 // account is one account in a list, read from one row or from several consecutive rows.
 type account struct {
-	Cells   []string // of its first row
+	Cells   []string // the cells of the account's first row
 	Request gate.InvitationRequest
 
 	Line, LastLine int
@@ -124,8 +124,8 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	return reportInvited(o, counts, opts.out)
 }
 
-// refuseSharedFolder sets a.Problem if one of its folders overlaps with another account's. Both accounts are rejected, because
-// either row may be the wrong one.
+// refuseSharedFolder sets a.Problem if one of a's folders overlaps a folder of another account. Both accounts are rejected,
+// because either row may be the wrong one.
 func (a *account) refuseSharedFolder(index *listIndex) {
 	for _, folder := range a.Request.Folders {
 		if line, found := index.conflictingLine(folder.Path, a.Request.Profile.Label); found && a.Problem == "" {

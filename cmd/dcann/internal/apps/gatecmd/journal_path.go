@@ -20,8 +20,8 @@ func (r *role) revocationsPath(s *settings.Settings) string {
 	return cmp.Or(r.revocations, filepath.Join(s.Service.Data, revocationsFile))
 }
 
-// checkJournalPath fails if a new store would share the data directory with its journal, or if a new journal would be created
-// while the old one is still in the data directory.
+// checkJournalPath fails in two cases: the journal is missing while an older one is still in the data directory, or a new store
+// would share the data directory with its journal.
 func (r *role) checkJournalPath(s *settings.Settings) error {
 	journal := r.revocationsPath(s)
 	former := filepath.Join(s.Service.Data, revocationsFile)
@@ -38,8 +38,8 @@ func (r *role) checkJournalPath(s *settings.Settings) error {
 	return nil
 }
 
-// checkJournalDir fails if the journal's directory is missing. Neither the gate nor a restore creates it, because a new journal
-// there would hide the real one on a disk that is not mounted.
+// checkJournalDir fails if the journal's directory is missing. The directory may be on an unmounted disk, so neither the gate nor
+// a restore creates it: a new journal would hide the real one.
 func (r *role) checkJournalDir(s *settings.Settings) error {
 	dir := filepath.Dir(r.revocationsPath(s))
 	if !isAbsent(dir) {
@@ -54,8 +54,8 @@ func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls forecastHold. It
-// does not open the store, which a running gate has locked, so it cannot distinguish a used store from a freshly restored one.
+// forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls forecastHold. A
+// running gate locks the store, so forecast does not open it, and cannot tell whether the store was just restored.
 func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)
@@ -93,8 +93,8 @@ func isAbsent(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// forecastHold warns if the journal is older than its backups. At its next start, the gate would then block backups and all
-// access under grants.
+// forecastHold warns if the journal is older than its backups. At its next start, the gate would then refuse to make backups, and
+// deny all access under grants.
 func (r *role) forecastHold(s *settings.Settings) []error {
 	why := admin.PredictStartupBlock(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {

@@ -30,7 +30,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// restoreOptions are the flags of dcann gate restore.
+// restoreOptions are the flags of "dcann gate restore".
 type restoreOptions struct {
 	backupflags.Restore
 	settings  *settings.Settings
@@ -129,7 +129,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 			found := o.findings(a, done)
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
-				o.Backup = "" // the first backup is intact, so do not advise an older one
+				o.Backup = "" // only the alternative failed, so do not advise an older backup
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
 					o.plan.Alternative, err, gatebackups.TestRestoreSettingsAdvice)
 			}
@@ -166,8 +166,8 @@ func servedTimelines(journals []string) (served []string) {
 	return served
 }
 
-// testAlternative restores the plan's alternative backup, if any, into a subdirectory of dir, and then deletes the result. It
-// adds that backup's recovery point to found.
+// testAlternative restores the plan's alternative backup, if any, into a temporary subdirectory of dir. It appends that backup's
+// recovery point to the found result.
 func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.TestRestoreResult) (err error) {
 	if o.plan.Alternative == "" {
 		return nil

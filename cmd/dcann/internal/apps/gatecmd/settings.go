@@ -41,8 +41,8 @@ func (r *role) Add(s *settings.Settings) {
 	settings.Annotate(f, settings.IsPath, "revocations")
 }
 
-// lossFlag is the value of --accept-loss: an RFC 3339 time, optionally followed by a slash and the parts of the gate's data that
-// were lost, joined by "+". It may be empty.
+// lossFlag is the value of --accept-loss, in the form TIME or TIME/PART+PART. TIME is in RFC 3339 format, and each PART names a
+// lost part of the gate's data. The value may be empty.
 type lossFlag struct {
 	text  string
 	at    time.Time

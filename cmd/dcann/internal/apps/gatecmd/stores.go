@@ -63,7 +63,7 @@ func (s *storeSettings) check() error {
 	return nil
 }
 
-// CheckUpstream validates the settings upstream and upstream-auth-file, as a gate with this data directory would.
+// CheckUpstream validates the "upstream" and "upstream-auth-file" settings, as a gate with this data directory would.
 func CheckUpstream(url, authFile, data string) error {
 	s := storeSettings{upstream: url, upstreamAuth: authFile}
 	return cmp.Or(s.check(), s.loadUpstream(data))
@@ -89,8 +89,8 @@ func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) 
 	return open, nil
 }
 
-// checkSwitch fails if the --store database has no folders while the local database has some. Otherwise all customers would find
-// their data gone.
+// checkSwitch fails if the local database has folders but the --store database has none. Switching to that empty database would
+// make every customer's data disappear.
 func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows storage.Rows) error {
 	path := filepath.Join(data, rowsFile)
 	if _, err := os.Stat(path); s.store == "" || errors.Is(err, fs.ErrNotExist) {
@@ -115,8 +115,8 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 		`To begin without them, move %s away`, path, rowsFile)
 }
 
-// loadUpstream creates the client for --upstream, if it is set, without sending a request. The client spools uploads in the
-// directory data.
+// loadUpstream creates the client for --upstream, if it is set, without sending a request. The client spools uploads in the data
+// directory.
 func (s *storeSettings) loadUpstream(data string) (err error) {
 	if s.upstream == "" {
 		return nil

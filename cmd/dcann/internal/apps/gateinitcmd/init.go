@@ -1,4 +1,4 @@
-// Package gateinitcmd implements dcann gate init. It is separate from package gatecmd, so that the gate server does not import
+// Package gateinitcmd implements "dcann gate init". It is separate from package gatecmd, so that the gate server does not import
 // the commands that sign operations and verify proofs.
 package gateinitcmd
 
@@ -101,8 +101,8 @@ overwrites a file.`,
 	return c
 }
 
-// create writes the keys, registers the provider, and writes and returns the settings. The settings file comes last, so its
-// presence means that init has finished.
+// create writes the keys, registers the provider, and writes the settings file, whose text it returns. That file is written last,
+// so its presence means that the command has finished.
 func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byte, err error) {
 	rotation := dir.Path(orginit.RotationKeyFile)
 	sign := dir.Path(orginit.SigningKeyFile)
