@@ -123,7 +123,8 @@ func readBack(t *testing.T, backup []byte, identity age.Identity) ([]byte, error
 }
 
 // --keep N keeps the newest N good backups, and a bad backup never causes a good one to be deleted. Each case makes a backup on
-// day 5. before and after list the days of the backups in the directory, each with its condition unless that is good.
+// day 5. The before and after fields list the backups in the directory by day. A backup that is not good also shows its
+// condition.
 func TestRetentionKeepsNewestGoodBackups(t *testing.T) {
 	// pathsOf converts a list of days and conditions into paths, and adds unrelated files that retention must not touch.
 	pathsOf := func(dir, days string) (paths []string) {

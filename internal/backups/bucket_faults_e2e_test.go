@@ -187,10 +187,10 @@ func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 	f.expectContent(f.backups()[0], []byte("rows"))
 }
 
-// The server times out within minutes, so the retention that runs before the backup must not retry for long.
+// The server times out within minutes, so the deletion of expired files, which precedes the backup, must not retry for long.
 func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
-	for range 3 { // the two newest always stay until the next one is stored
+	for range 3 { // the two newest backups always stay until the next is stored
 		check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	}
 

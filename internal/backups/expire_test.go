@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Node n1 has a backup of 3 January, and makes another. Node n2 has files from before and after that day.
+// Node n1 has a backup dated 3 January, and makes another. Node n2 has files from before and after 3 January.
 func TestFilesOfRemovedNodeExpire(t *testing.T) {
 	mayExpire := map[string]bool{
 		"registry-xa-n1-20260103T000000Z-ID-30.backup":               false,
@@ -74,7 +74,7 @@ func TestRetentionKeepsBackupAheadOfRolledBackNode(t *testing.T) {
 	}
 }
 
-// The backup fails, so only the retention before it can have removed a file. Two backups stay despite --keep 1.
+// The backup fails, so any missing file was removed by the retention step that precedes it. Two backups stay despite --keep 1.
 func TestLoweredRetentionIsAppliedBeforeBackup(t *testing.T) {
 	dir := t.TempDir()
 	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }

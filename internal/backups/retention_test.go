@@ -29,8 +29,8 @@ type machine struct {
 
 func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 
-// backUp makes a backup, and returns its path and the command's messages. meanwhile is called during the copy, and its error
-// fails the backup.
+// backUp makes a backup, and returns its path and the command's messages. It calls the meanwhile function during the copy. If
+// that function returns an error, the backup fails.
 func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
@@ -133,8 +133,8 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-// mayExpire reports whether retention may remove file. A timeline's last good backup must stay, unless a wrong clock has given
-// later dates to at least --keep other good backups.
+// mayExpire reports whether retention may remove file. A timeline's last good backup must stay. The exception is a wrong clock,
+// which can make --keep or more older good backups look newer.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
 	for other, timeline := range n.owners {
@@ -177,7 +177,7 @@ func simulateRetention(t *testing.T, seed int) {
 		t.Errorf("the directory has %q: expected only finished backups", files)
 	}
 
-	// Once the clock has passed all dates, an active timeline has exactly --keep backups.
+	// Once the clock is later than every backup's date, an active timeline has exactly --keep backups.
 	m := n.machines[0]
 	m.offset = 5000 * day
 	for range n.keep {
@@ -200,8 +200,8 @@ func TestBackupWithoutTimelineIsKeptWithWarning(t *testing.T) {
 	}
 }
 
-// The operator is normally advised to remove an earlier timeline's backups. But if the server is empty, those may be the only
-// copy of its data.
+// The command normally advises the operator to remove an earlier timeline's backups. But if the server is empty, those backups
+// may be the only copy of its data.
 func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	m.mustBackUp(1)

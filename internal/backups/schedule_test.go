@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// runDaily runs a schedule with --every 24h for span, in virtual time. It returns each backup's start time, relative to the start
-// of the run. backUp is called for each backup, with a function that stores one.
+// runDaily runs a schedule with --every 24h for the duration span, in virtual time. It returns each backup's start time, relative
+// to the start of the run. The schedule calls backUp whenever a backup is due, and backUp can call store to save a backup file.
 func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store func() error) error) (began []time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()

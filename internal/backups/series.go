@@ -17,7 +17,7 @@ import (
 // because a later run cannot read an encrypted file.
 type BackupHealth string
 
-// The conditions of a backup.
+// The values of Backup.Condition.
 const (
 	Good    BackupHealth = ""
 	Empty   BackupHealth = ".empty"   // no customers: the server is new, or has lost its disk
@@ -45,7 +45,7 @@ func RegistrySeries[C ~string](country C, node string) string {
 	return "registry-" + string(country) + "-" + node
 }
 
-// SeriesHeader is the response header in which a gate or a connector announces Result.Series, for Stream.Expected.
+// SeriesHeader is the response header in which a gate or a connector sends its series name. It fills Stream.Expected.Series.
 const SeriesHeader = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"

@@ -113,7 +113,8 @@ func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
 	})
 }
 
-// Neither a starting server nor a restore from another location needs backup-dir, so neither may wait long for it.
+// A starting server does not need backup-dir, and nor does a restore from another location. So they must not wait long if it
+// hangs.
 func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()
 	testkit.InVirtualTime(t, func(t *testing.T) {

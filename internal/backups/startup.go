@@ -53,8 +53,9 @@ func ListFileNames(ctx context.Context, env Env, location, prefix string) (names
 	return names, err
 }
 
-// ListNodeFileNames is like ListFileNames, for the backups and change files of the node whose series is name, or for all files if name is
-// empty. It may omit the node's change files from before since, which would take too long to list in a bucket.
+// ListNodeFileNames is like ListFileNames, but lists one node's backups and change files. name is the node's series; if it is
+// empty, all files are listed. Change files older than since may be omitted, because listing them in a bucket would take too
+// long.
 func ListNodeFileNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
 	if name == "" {
 		return ListFileNames(ctx, env, location, "")
@@ -96,7 +97,7 @@ type FileWithRaftIndex struct {
 }
 
 // FilesForRollbackCheck returns the registry files among names that could indicate a rollback. Such a file is on the last run's
-// timeline, and has a date for which runs.Covers is false.
+// timeline, and is dated at a time that runs.IsExpectedBackupTime rejects.
 func FilesForRollbackCheck(names []string, runs *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
 	own := runs.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
@@ -115,9 +116,9 @@ func FilesForRollbackCheck(names []string, runs *lastbackup.UptimeHistory) (foun
 	return found
 }
 
-// FindUnrecordedBackup returns a connector's backup that is newer than the last backup recorded in the connector's store, which
-// indicates a rollback. It considers names and runs.BackupAheadOfData. It ignores backups that are dated in the future, or at a time for
-// which runs.Covers is true. For a connector, a run's Position is the Unix time of the last recorded backup.
+// FindUnrecordedBackup looks for a backup that is newer than the last one that a connector has recorded, which indicates a
+// rollback. It searches names and runs.BackupAheadOfData. It ignores backups dated in the future, or at a time that
+// runs.IsExpectedBackupTime accepts. For a connector, a run's Position is the Unix time of the last recorded backup.
 func FindUnrecordedBackup(names []string, runs *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := runs.Last()
 	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(names...), File{Name: runs.BackupAheadOfData()}))) {

@@ -16,7 +16,8 @@ type store interface {
 	// path returns the path or URL of a file, or that of the store for an empty name.
 	path(name string) string
 
-	// list returns the files whose names start with prefix and sort later than after, sorted by name.
+	// list returns, in name order, the files whose names start with prefix. It skips names up to and including the after
+	// argument.
 	list(ctx context.Context, prefix, after string) ([]File, error)
 
 	// listOriginals is like list, but for a restore. It returns each file's first version, if the store keeps old versions.
@@ -24,8 +25,8 @@ type store interface {
 
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
-	// create starts a new file. A bucket must name a large file before it is complete, and then uses earlyName. A directory
-	// uses kind as the prefix of the temporary name. expected estimates the file's size, or is 0.
+	// create starts a new file. An upload to a bucket needs a large file's name before the file is complete, so it uses
+	// earlyName. In a directory, kind is the prefix of the temporary name. expected estimates the file's size, or is 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove deletes a file. It returns nil if the file does not exist.
@@ -75,8 +76,8 @@ func FilesOf[T interface{ file() File }](described []T) (files []File) {
 
 func (f File) file() File { return f }
 
-// WithSubstitutes returns a copy of f that lists others as the files which a restore could use instead. While one of those is
-// readable, a failing download of f may be abandoned early, with an error for which IsSkippedForSubstitute is true.
+// WithSubstitutes returns a copy of f with a list of substitutes: files that a restore could use instead of f. While a substitute
+// is readable, a failing download of f may be abandoned early, with an error for which IsSkippedForSubstitute is true.
 func (f File) WithSubstitutes(others []File) File {
 	f.substitutes = others
 	return f
@@ -94,7 +95,6 @@ func (f File) IsInBucket() bool {
 	return remote
 }
 
-// Path returns the file's path or URL.
 func (f File) Path() string { return f.store.path(f.Name) }
 
 func (f File) open(ctx context.Context) (io.ReadCloser, error) {

@@ -23,7 +23,7 @@ type TestRestore struct {
 	Dir    string // the scratch directory
 	Report func(found TestRestoreResult, dir string, took time.Duration) error
 
-	Unattended  bool          // remove the copy afterwards and check its age; enables the next four fields
+	Unattended  bool          // remove the copy afterwards, and check the data's age; enables the next four fields
 	MaxAge      time.Duration // overrides each RecoveryPoint.MaxAge
 	Began       time.Time     // ages are measured from this time; set it before listing the files
 	MetricsFile string

@@ -13,7 +13,7 @@ func (c Cause) Attach(err error) error {
 	return &withCause{err: err, cause: FromFormatArgs(c, err)}
 }
 
-// AttachRemoteCode is like Attach, but takes a cause code received from another server. See Remote.
+// AttachRemoteCode is like Attach, but takes a cause code received from another server. See FromRemoteCode.
 func AttachRemoteCode(code string, err error) error {
 	return &withCause{err: err, cause: FromFormatArgs(FromRemoteCode(code), err)}
 }
@@ -32,8 +32,8 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return As(w.cause, target) }
 
-// As helps to implement the As method of an error type that stores a cause. held is the stored cause, and may be nil. This
-// package can then find the cause, but errors.As does not match held against any other target.
+// As helps an error type that stores a cause to implement its own As method. held is the stored cause, and may be nil. As exposes
+// held only to this package's lookups: errors.As with any other target does not find it.
 func As(held error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

@@ -6,10 +6,10 @@
 //
 //   - The code that creates an error attaches a constant, with Cause.Attach or Cause.Errorf.
 //   - An error of the operating system, DNS or TLS is recognised by its type (system.go).
-//   - Another server sends its code, which Remote parses.
+//   - Another server sends its code, which FromRemoteCode parses.
 //
-// A constructor that flattens errors into its message, such as registry.Errorf, preserves their cause with FromFormatArgs. An error
-// without a cause gets a vaguer message.
+// A constructor that flattens errors into its message, such as registry.Errorf, preserves their cause with FromFormatArgs. An
+// error without a cause gets a vaguer message.
 package cause
 
 import (
@@ -18,8 +18,8 @@ import (
 	"strings"
 )
 
-// Cause is the code of a cause, such as "no-leader". It is an error itself, and wraps nothing.
-// The zero value is an unknown cause.
+// Cause is a stable code, such as "no-leader", that says why an operation failed. It is an error itself, and wraps nothing. The
+// zero value is an unknown cause.
 type Cause string
 
 // Header is the HTTP header that carries the cause code in a plain-text error response.
@@ -35,7 +35,7 @@ func FromHTTPStatus(code int) Cause {
 	return Cause(statusPrefix + strconv.Itoa(code))
 }
 
-// IsHTTPStatus reports whether c is a result of Status.
+// IsHTTPStatus reports whether c is a result of FromHTTPStatus.
 func (c Cause) IsHTTPStatus() bool { return strings.HasPrefix(string(c), statusPrefix) }
 
 // All returns every cause except the HTTP statuses, most specific first.
@@ -109,8 +109,8 @@ type remote struct{ cause Cause }
 func (r remote) Error() string { return r.cause.Error() }
 func (r remote) Unwrap() error { return r.cause }
 
-// FromFormatArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the cause and
-// whether it came from Remote. It does not wrap the errors.
+// FromFormatArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the
+// cause and whether it came from FromRemoteCode. It does not wrap the errors.
 func FromFormatArgs(args ...any) error {
 	var found Cause
 	var source error

@@ -53,7 +53,7 @@ const (
 	Timeout            Cause = "timeout"
 )
 
-// Failures of the remote server, and unusable responses. See also Status.
+// Failures of the remote server, and unusable responses. See also FromHTTPStatus.
 const (
 	Stopping           Cause = "stopping"
 	Overloaded         Cause = "overloaded"

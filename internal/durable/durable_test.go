@@ -13,7 +13,7 @@ import (
 	"testing/iotest"
 )
 
-// wantOnly expects that path is the only file in its directory, and has this content.
+// wantOnly checks that path is the only file in its directory, and has the given content.
 func wantOnly(t *testing.T, path, content string) {
 	t.Helper()
 	files, _ := os.ReadDir(filepath.Dir(path))

@@ -16,7 +16,7 @@ func (m MarkerFile) ExistingPaths() []string {
 	})
 }
 
-// Write creates the file, unless it exists. It tries each path, because some directories are read-only.
+// Write creates the file, unless it exists. It tries the paths in turn, because some directories are read-only.
 func (m MarkerFile) Write(text string) (err error) {
 	if len(m.ExistingPaths()) > 0 {
 		return nil

@@ -1,5 +1,5 @@
-// Package errtag attaches hints to errors that the user has to act on. A library's error says what is wrong, and the hint of its
-// Tag says what to type next. The hint is not part of the error's text: the command line gets it from Hints.
+// Package errtag attaches hints to errors that the user has to act on. A library's error says what is wrong, and the hint in its
+// Tag says which command to run next. The hint is not part of the error's text: the CLI obtains it by calling Hints.
 //
 // This package defines the tags for the registry's libraries. An application defines its own with New.
 package errtag
@@ -13,8 +13,8 @@ import (
 // Tag identifies an error condition and holds its hint. It implements error, so that errors.Is(err, errtag.NoPassport) works.
 type Tag struct{ hint string }
 
-// New returns a tag. The hint is a format string for the subjects passed to Wrap. Write it in full sentences, and put any command
-// to copy last, without a full stop.
+// New returns a tag. The hint is a format string for the subjects passed to Wrap. Write it in full sentences. If it includes a
+// command for the user to copy, put the command last, without a full stop.
 func New(hint string) *Tag { return &Tag{hint} }
 
 func (t *Tag) Error() string { return t.hint }
@@ -23,8 +23,8 @@ func (t *Tag) Error() string { return t.hint }
 const StolenOrgKeyAdvice = "If you did not sign that, undo it within 72 hours if you have a stronger rotation key: " +
 	"see dcann passport recover --help, which also recovers an organisation. Then tell the registry's operator"
 
-// StolenSheetAdvice is shown when somebody else may have the holder's recovery sheet. An ordinary recovery would not lock them
-// out.
+// StolenSheetAdvice is shown when somebody else may have the holder's recovery sheet. An ordinary recovery would not lock that
+// person out.
 const StolenSheetAdvice = "If somebody else has your sheet, replace it now with dcann wallet recover --new-sheet FILE SHEET"
 
 // The tags for errors about passports and organisations. Each trailing comment lists the hint's format arguments, in order.

@@ -14,7 +14,7 @@ func WithDetails(message string, details ...string) string {
 	return message + "; details: " + strings.Join(details, "; ")
 }
 
-// TextWithDetails returns the text of err with its Details.
+// TextWithDetails returns the text of err with its PrivateDetails.
 func TextWithDetails(err error) string { return WithDetails(fmt.Sprint(err), PrivateDetails(err)...) }
 
 // AddPrivateDetails adds details that only the operator may see, such as a host or a path. The result has the text of err, and wraps it.
@@ -29,7 +29,7 @@ type private struct {
 func (p *private) Error() string { return p.err.Error() }
 func (p *private) Unwrap() error { return p.err }
 
-// PrivateDetails returns the details that Private attached to err and to the errors that it wraps.
+// PrivateDetails returns the details that AddPrivateDetails attached to err and to the errors that it wraps.
 func PrivateDetails(err error) (all []string) {
 	switch err := err.(type) {
 	case *private:
@@ -66,5 +66,5 @@ func (l *List) Len() int { return len(l.items) }
 // String returns the items with their causes. The result is safe to publish.
 func (l *List) String() string { return strings.Join(l.items, ", ") }
 
-// Err returns an error with the text of String. The full error messages are attached as its Details.
+// Err returns an error with the text of String. The full error messages are attached as its PrivateDetails.
 func (l *List) Err() error { return AddPrivateDetails(errors.New(l.String()), l.details...) }

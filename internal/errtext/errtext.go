@@ -27,7 +27,8 @@ func CauseSuffix(err error) string {
 
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// ForOperator is like Full, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked up.
+// ForOperator is like TextWithDetails, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked
+// up.
 func ForOperator(err error) string {
 	return identifiers.ReplaceAllString(outbound.Redact(TextWithDetails(err)), "a record")
 }

@@ -157,7 +157,7 @@ func networkErrors(t *testing.T) []causeCase {
 }
 
 func responseErrors(t *testing.T) []causeCase {
-	// anyName connects to this server for every host name.
+	// The anyName transport connects to this server, whatever the request's host name.
 	notFound := reply(t, 404, "<html>", "Content-Type", "text/html")
 	notFound.Start()
 	anyName := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {

@@ -1,5 +1,6 @@
 // Package fileowner keeps a service's directory usable after root has run a command in it. The command chowns the files that it
-// created to the directory's owner. If that did not happen, the service's error message explains how to fix the ownership.
+// created to the directory's owner. If a file still belongs to root, the service's error message explains how to fix the
+// ownership.
 package fileowner
 
 import (
@@ -15,7 +16,7 @@ import (
 )
 
 // LockFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner could
-// point one at any of root's files.
+// point a symlink at any of root's files.
 const LockFlags = os.O_RDWR | os.O_CREATE | noFollow
 
 // ids holds a file's owner, group and hard link count.
@@ -30,13 +31,13 @@ func guest(dir string) (ids, bool) {
 	return idsOf(info), idsOf(info).uid != 0
 }
 
-// isRoots reports whether a file belongs to root and has no other hard link, which could be outside the directory.
+// isRoots reports whether a file belongs to root and has only one hard link. A second link could be outside the directory.
 func isRoots(info fs.FileInfo) bool {
 	return idsOf(info).uid == 0 && (info.IsDir() || idsOf(info).links == 1)
 }
 
 // ChownToDirOwner changes the owner of a root-owned file to the owner of its directory. It does nothing unless this process is
-// root. A failure surfaces later, when that user opens the file: see Explain.
+// root. A failure surfaces later, when the directory's owner opens the file: see ExplainOpenError.
 func ChownToDirOwner(path string) {
 	to, ok := guest(filepath.Dir(path))
 	if info, err := os.Lstat(path); ok && err == nil && isRoots(info) {
@@ -44,7 +45,7 @@ func ChownToDirOwner(path string) {
 	}
 }
 
-// Copy sets the owner and group of path to those of from, the file that path will replace.
+// Copy gives path the owner and group of the file that it will replace, which from describes.
 func Copy(path string, from fs.FileInfo) error {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -70,8 +71,8 @@ func TryCopy(file *os.File, from fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUse reports whether this user can see dir or could create it. It also returns true if dir is below a directory that this
-// user owns and is hidden by permissions, because dir may then hold the user's files.
+// CanUse reports whether this user can see dir or could create it. If permissions hide dir, CanUse still returns true when the
+// user owns a directory above it, because dir may then hold the user's files.
 func CanUse(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {
@@ -95,11 +96,12 @@ func CanUse(dir string) bool {
 	}
 }
 
-// PrepareRootWrite prepares for root to write in another user's directory. lock is the path of the directory's lock file. The caller must
-// hold the lock, and the file's modification time must be the time of locking.
+// PrepareRootWrite prepares for root to write in another user's directory. lock is the path of the directory's lock file. The
+// caller must hold the lock, and the file's modification time must be the time of locking.
 //
 // The lock file belongs to root until giveBack has chowned all new files to the directory's owner. So if root's command crashes,
-// the service fails at once on the lock file, and not later on some other file. Borrow does nothing unless this process is root.
+// the service fails at once on the lock file, and not later on some other file. PrepareRootWrite does nothing unless this process
+// is root.
 func PrepareRootWrite(lock string) (giveBack func() error) {
 	dir := filepath.Dir(lock)
 	to, ok := guest(dir)
@@ -147,8 +149,8 @@ func giveTree(dir string, to ids, since time.Time, except string) error {
 	})
 }
 
-// ExplainOpenError adds the reason and the fix to an error from opening path, if the error is due to a symlink or to a root-owned file or
-// directory.
+// ExplainOpenError adds the reason and the fix to an error from opening path. It does so only if the error is due to a symlink,
+// or to a root-owned file or directory.
 func ExplainOpenError(path string, err error) error {
 	file, absent := os.Lstat(path)
 	if absent == nil && file.Mode()&fs.ModeSymlink != 0 && errors.Is(err, syscall.ELOOP) {

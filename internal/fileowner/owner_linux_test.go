@@ -122,7 +122,7 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 		t.Errorf("while root has the directory: got %v, want an error that suggests chown", err)
 	}
 
-	// Releasing the lock gives the new files to the service, but neither older files nor the targets of links.
+	// Releasing the lock chowns the new files to the service's user. Older files and the targets of links keep their owner.
 	must(t, lock.Release())
 	must(t, asService(func() error { return errors.Join(start(), os.WriteFile(made, nil, 0o600), os.Remove(made)) }))
 	for _, path := range []string{old, elsewhere} {

@@ -42,7 +42,7 @@ func retryWhileInUse(operation func() error) error {
 	return retry.Run(context.Background(), retry.Policy{For: retryTimeout, First: maxPause, Jitter: true, If: inUse}, operation)
 }
 
-// Open is os.Open with Retry.
+// Open is os.Open with RetryWhileInUse.
 func Open(path string) (file *os.File, err error) {
 	err = RetryWhileInUse(func() error {
 		file, err = os.Open(path)
@@ -51,7 +51,7 @@ func Open(path string) (file *os.File, err error) {
 	return file, err
 }
 
-// ReadFile is os.ReadFile with Retry.
+// ReadFile is os.ReadFile with RetryWhileInUse.
 func ReadFile(path string) (content []byte, err error) {
 	err = RetryWhileInUse(func() error {
 		content, err = os.ReadFile(path)
@@ -60,12 +60,12 @@ func ReadFile(path string) (content []byte, err error) {
 	return content, err
 }
 
-// Rename is os.Rename with Retry.
+// Rename is os.Rename with RetryWhileInUse.
 func Rename(from, to string) error {
 	return RetryWhileInUse(func() error { return os.Rename(from, to) })
 }
 
-// Remove is os.Remove with Retry.
+// Remove is os.Remove with RetryWhileInUse.
 func Remove(path string) error {
 	return RetryWhileInUse(func() error { return os.Remove(path) })
 }

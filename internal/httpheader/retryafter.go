@@ -10,9 +10,9 @@ import (
 
 // This file parses the header Retry-After (RFC 9110, section 10.2.3).
 
-// ParseRetryAfter returns the delay in a response's Retry-After header, or 0 if the header is missing, invalid or in the past. A
-// date is measured from the response's Date header, because the two clocks may differ, or from now if that header is missing.
-// Callers must apply their own upper limit.
+// ParseRetryAfter returns the delay in a response's Retry-After header, or 0 if the header is missing, invalid or in the past. If
+// the value is a date, the delay is measured from the response's Date header, because the server's clock may differ from ours.
+// Without a Date header, it is measured from now. Callers must apply their own upper limit.
 func ParseRetryAfter(h http.Header, now time.Time) time.Duration {
 	value := h.Get("Retry-After")
 	if strings.Trim(value, "0123456789") == "" {

@@ -48,7 +48,8 @@ func MarkRequestFailed(r *http.Request, why error) {
 	}
 }
 
-// MarkRequestPending records that an admin request ended only because the awaited event has not happened yet. The client will repeat it.
+// MarkRequestPending records that an admin request was waiting for an event, and ended before the event happened. The client will
+// repeat the request.
 func MarkRequestPending(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.waiting = true
@@ -92,7 +93,8 @@ func (c *call) WriteHeader(status int) {
 	c.ResponseWriter.WriteHeader(status)
 }
 
-// outcome returns the logged outcome of a request, and its log level. returned is false if the handler aborted the connection.
+// outcome returns the logged outcome of a request, and its log level. The returned argument is false if the handler aborted the
+// connection.
 func (c *call) outcome(returned bool) (string, slog.Level) {
 	switch {
 	case c.waiting:

@@ -54,7 +54,7 @@ func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 	return c, nil
 }
 
-// Reload loads the key pair if a file has changed, or if the last attempt has failed. After an error the present pair
+// Reload loads the key pair if a file has changed, or if the last attempt has failed. After an error, the previously loaded pair
 // stays in use.
 func (c *Certificate) Reload() (changed bool, err error) {
 	defer func() { c.refused.Store(err != nil) }()
@@ -85,8 +85,8 @@ func (c *Certificate) ReloadWarning() string {
 
 // ValidityWarning returns a warning if a certificate in the chain is not valid or expires soon, and otherwise "". c may be nil.
 //
-// Even an expired certificate is only a warning. A reverse proxy may still accept it, and all servers behind the proxy may share
-// it.
+// Even an expired certificate is only a warning. A reverse proxy may still accept it, and if all servers behind the proxy share
+// it, an error would affect them all at once.
 func (c *Certificate) ValidityWarning() string {
 	if c == nil {
 		return ""
@@ -113,7 +113,7 @@ func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().
 // fails every attempt in the same way.
 type CertReloadLogger struct{ last, lastWarning string }
 
-// Add logs the result of a reload attempt. about holds log attributes that describe the loaded certificate.
+// Add logs the result of a reload attempt. The about arguments are log attributes that describe the loaded certificate.
 func (l *CertReloadLogger) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
 	text := ""
 	if err != nil {

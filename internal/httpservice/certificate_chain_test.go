@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// issueCertificate returns a certificate with a lifetime of two hours. left is the time until it expires. Expiry warnings start
-// 30 minutes before then.
+// issueCertificate returns a certificate with a lifetime of two hours. The left argument is the time until it expires. Warnings
+// start 30 minutes before expiry.
 func issueCertificate(t *testing.T, subject, issuer string, left time.Duration) *x509.Certificate {
 	t.Helper()
 	keyOf := func(name string) ed25519.PrivateKey {

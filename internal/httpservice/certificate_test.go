@@ -134,9 +134,8 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// A server warns of a certificate that expires soon, is not valid now, or does not match its key. left is the time until it
-// expires.
-// Each certificate is valid for two hours, so one with three hours left is not valid yet.
+// A server warns of a certificate that expires soon, is not currently valid, or does not match its key. The left field is the
+// time until expiry. Each certificate is valid for two hours, so one with three hours left is not valid yet.
 func TestCertificateWarnings(t *testing.T) {
 	t.Parallel()
 	c, certFile, keyFile := selfSigned(t)

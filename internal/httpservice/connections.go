@@ -53,7 +53,7 @@ type connection struct {
 	of        *LimitedListener
 	from      []netip.Prefix
 	answering atomic.Int32 // requests in progress, counted from the arrival of their headers
-	waits     atomic.Int64 // when it last became idle, in ns after connections.opened
+	waits     atomic.Int64 // when it last became idle, in ns after LimitedListener.opened
 }
 
 // limitConnections wraps the public listener and limits it to maxConns connections. exempt reports whether an address is exempt
@@ -83,8 +83,8 @@ func (c *LimitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit adds a new connection. n is nil if there is no room for it. away is the connection that n replaces,
-// and the caller must close it.
+// admit adds a new connection, and returns it as n, or nil if there is no room. If it evicts another connection to make room, it
+// returns that one as away, and the caller must close it.
 func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
@@ -108,7 +108,7 @@ func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	return n, away
 }
 
-// add adds n. Callers of add and remove must hold c.mu.
+// Callers of add and remove must hold c.mu.
 func (c *LimitedListener) add(n *connection) {
 	c.open[n] = struct{}{}
 	for _, group := range n.from {
@@ -187,8 +187,7 @@ func (c *LimitedListener) CloseActive() {
 	}
 }
 
-// Counts returns the number of open connections, of connections closed to make room, and of new connections
-// refused.
+// Counts returns how many connections are open, how many were closed to make room, and how many were refused.
 func (c *LimitedListener) Counts() (open int, gaveWay, refused uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -56,7 +56,7 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 // needs several loopback addresses.
 func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	c, gate := startLimitedServer(t, 16, false) // so the per-address limit is 4
+	c, gate := startLimitedServer(t, 16, false) // 16 connections in total, so 4 per address
 	defer close(gate)
 	other := connect(t, c, "127.0.0.2", "/")
 	for range 4 {

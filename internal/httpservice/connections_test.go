@@ -21,8 +21,8 @@ import (
 // ioTimeout is how long a test waits for I/O that should succeed.
 const ioTimeout = time.Minute
 
-// startLimitedServer runs a server that keeps at most maxConns connections. A request for /wait blocks until the channel gate is
-// closed. exempt disables the per-address limit.
+// startLimitedServer runs a server that keeps at most maxConns connections. A request for /wait blocks until the returned gate
+// channel is closed. If exempt is true, there is no per-address limit.
 func startLimitedServer(t *testing.T, maxConns int, exempt bool) (c *LimitedListener, gate chan struct{}) {
 	t.Helper()
 	return startWrappedServer(t, maxConns, exempt, func(l net.Listener) net.Listener { return l })
@@ -64,7 +64,7 @@ type clientConn struct {
 	answers *bufio.Reader
 }
 
-// connect dials the server from the local address from, and requests path unless that is empty.
+// connect dials the server, with from as its local address. Unless path is empty, it then sends a request for path.
 func connect(t *testing.T, c *LimitedListener, from, path string) clientConn {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
@@ -94,8 +94,8 @@ func (v clientConn) isAnswered(t *testing.T, path string) bool {
 	return err == nil && res.StatusCode == http.StatusOK
 }
 
-// At the connection limit, an idle connection is evicted for a new one. Otherwise clients that send no request could
-// lock others out or, without a limit, take the descriptors that the node needs for its files.
+// At the connection limit, an idle connection is evicted for a new one. Otherwise clients that send no request could lock others
+// out. And if there were no limit, they could use up the descriptors that the node needs for its files.
 func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 8, true)
@@ -199,8 +199,8 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	}
 }
 
-// The server must announce a small maximum frame size. Each connection keeps a buffer as large as the largest frame, which is 1
-// MiB by Go's default.
+// The server must announce a small maximum frame size. Each connection keeps a buffer as large as the largest frame, and Go's
+// default maximum is 1 MiB.
 func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
@@ -242,7 +242,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	}
 }
 
-// A node uses CloseActive so that stalled clients cannot delay a change of its state.
+// A node calls CloseActive so that stalled clients cannot delay a change to the node's state.
 func TestCloseActiveKeepsIdleConnections(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 100, true)

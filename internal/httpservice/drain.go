@@ -35,7 +35,7 @@ func (d *Drain) HasBegun() bool { return d.begun.Load() }
 // Handler closes each HTTP/1 connection after its next response, once the drain has begun. A TCP load balancer cannot move an
 // open connection, so the client might otherwise send a request just as the server closes. HTTP/2 solves this with GOAWAY.
 //
-// http.Server.SetKeepAlivesEnabled would lose such requests too, because it closes the idle connections at once.
+// http.Server.SetKeepAlivesEnabled is no alternative: it closes idle connections at once, which can also lose a request.
 func (d *Drain) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if d.HasBegun() && r.ProtoMajor == 1 {

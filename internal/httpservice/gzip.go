@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// AcceptsGzip reports whether a request names gzip with a weight above 0. A response that depends on it needs
-// "Vary: Accept-Encoding".
+// AcceptsGzip reports whether a request's Accept-Encoding lists gzip with a weight above 0. A response that depends on the result
+// needs "Vary: Accept-Encoding".
 func AcceptsGzip(r *http.Request) bool {
 	for coding := range strings.SplitSeq(strings.ReplaceAll(r.Header.Get("Accept-Encoding"), " ", ""), ",") {
 		if name, weight, weighted := strings.Cut(coding, ";q="); name == "gzip" {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Shutdown must also reject handlers that start afterwards.
+// Shutdown waits for running handlers, and rejects those that start afterwards.
 func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h HandlerTracker

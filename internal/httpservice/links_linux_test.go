@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// A directory's owner could replace any file that root is about to write there with a symlink.
+// When root is about to write a file in another user's directory, that user could replace the file with a symlink.
 func TestWritesDoNotFollowSymlinks(t *testing.T) {
 	// Each key is the name of the file that its function writes. The test plants a link under that name.
 	tests := map[string]func(dir string) error{

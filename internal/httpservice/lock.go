@@ -24,7 +24,7 @@ type DirLock struct {
 	killed   bool // the previous process exited without releasing the lock
 }
 
-// The constant running is the text that follows the process ID in the lock file. It is removed when the lock is released.
+// The running suffix follows the process ID in the lock file. It is removed when the lock is released.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
@@ -62,15 +62,16 @@ func (l *DirLock) write(text string) {
 	}
 }
 
-// WarnIfKilled logs a warning if the last process in the directory has ended without releasing the lock.
+// WarnIfKilled logs a warning if the last process that used the directory ended without releasing the lock.
 func (l *DirLock) WarnIfKilled(log *slog.Logger) {
 	if l.killed {
 		log.Warn("the last run did not stop cleanly: it crashed or was killed, as for lack of memory, or the machine went down")
 	}
 }
 
-// checkOwn ensures that other users cannot replace files in the data directory. It removes their write permission, and logs a
-// warning. If this process cannot change the mode, as on a volume that root created for a group, the group keeps its permission.
+// checkOwn ensures that other users cannot replace files in the data directory. If they have write permission, it removes that
+// permission and logs a warning. If this process cannot change the mode, as on a volume that root created for a group, the group
+// keeps its permission.
 //
 // It rejects a directory that remains world-writable, and a writable directory that other users also use (see isShared). It also
 // rejects another user's directory, unless that user or this process is root.
@@ -122,8 +123,9 @@ func checkOwn(dir string, log *slog.Logger) error {
 	return nil
 }
 
-// isShared reports whether other users use this directory too, like /tmp. A shared directory is sticky, or
-// has files of users other than its owner, this process's user and root. Its mode must not be changed.
+// isShared reports whether other users use this directory too, like /tmp. The mode of such a directory must not be changed. A
+// directory is shared if it is sticky, or if it has another user's files. Files of root, the directory's owner and this process's
+// user do not count.
 func isShared(dir string, info os.FileInfo) (bool, error) {
 	if info.Mode()&os.ModeSticky != 0 {
 		return true, nil

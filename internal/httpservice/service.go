@@ -42,8 +42,7 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool `help:"apply the per-address rate limits to loopback clients too"`
 
-	// Public allows as many connections and requests as a node does. The handler must then bound its own
-	// memory.
+	// Public raises the limits on connections and requests to those of a node. The handler must then bound its own memory.
 	Public bool
 
 	Grace time.Duration `flag:"shutdown-grace" min:"0s" max:"1h" help:"how long to wait for in-flight requests at shutdown"`
@@ -199,8 +198,8 @@ func Serve(s *http.Server, l net.Listener) error {
 	return nil
 }
 
-// ServeUntil runs s on l until ctx is done. It then gives requests in progress the grace period to finish, and closes their
-// connections after that. It returns once all handlers have returned.
+// ServeUntil runs s on l until ctx is done. It then waits up to grace for running requests to finish, and closes the remaining
+// connections. It returns once all handlers have returned.
 func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
 	var running HandlerTracker
 	defer running.Shutdown()

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ParseCountry parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two letters,
-// so see also CountryWarning. The error does not include the input.
+// ParseCountry parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two
+// letters; CountryWarning detects unassigned codes. The error does not include the input.
 func ParseCountry(typed string) (registry.Country, error) {
 	code := lower(CleanToken(typed))
 	if region, err := language.ParseRegion(code); err == nil && lower(region.ISO3()) == code && region.IsCountry() {

@@ -15,8 +15,8 @@ var (
 	padded  = regexp.MustCompile(`^([+-]?)0+(\d+)$`)
 )
 
-// NormaliseInt prepares a typed integer for strconv.ParseInt with base 0. It removes thousands separators, and leading zeros,
-// which would make the number octal. Any other text is only trimmed.
+// NormaliseInt prepares an integer that a user typed for strconv.ParseInt with base 0. It removes thousands separators. It also
+// removes leading zeros, which would make the number octal. Any other text is only trimmed.
 func NormaliseInt(typed string) string {
 	text := spaced(typed)
 	if grouped.MatchString(text) {
@@ -42,9 +42,9 @@ func ParseBool(typed string) (bool, error) {
 
 var days = regexp.MustCompile(`^p?(\d{0,4}) ?(|d|days?|w|weeks?)$`)
 
-// NormaliseDays converts a typed period to the form that registry.ParseDays accepts: 90d, "90 days" and 90 become P90D, and 2w becomes
-// P14D. Any other text is only trimmed, so the parser rejects it. Months and years are not supported, because their length
-// varies.
+// NormaliseDays converts a period that a user typed to the form that registry.ParseDays accepts: 90d, "90 days" and 90 become
+// P90D, and 2w becomes P14D. Any other text is only trimmed, so the parser rejects it. Months and years are not supported,
+// because their length varies.
 func NormaliseDays(typed string) string {
 	m := days.FindStringSubmatch(lower(spaced(typed)))
 	if m == nil {
@@ -64,8 +64,8 @@ func NormaliseDays(typed string) string {
 	return registry.Days(n).String()
 }
 
-// NormaliseFrequency converts a typed frequency to the form that registry.ParseFrequency accepts: 4/30d becomes 4/P30D, and 1/week becomes
-// 1/P7D.
+// NormaliseFrequency converts a frequency that a user typed to the form that registry.ParseFrequency accepts: 4/30d becomes
+// 4/P30D, and 1/week becomes 1/P7D.
 func NormaliseFrequency(typed string) string {
 	count, span, ok := strings.Cut(Trim(typed), "/")
 	if !ok {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// quantity matches a number and its unit. thousands matches an ambiguous number such as 1.500, which means fifteen hundred in
-// some countries and one and a half in others.
+// The quantity pattern matches a number and its unit. The thousands pattern matches an ambiguous number such as 1.500, which
+// means fifteen hundred in some countries and one and a half in others.
 var (
 	quantity  = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,9})?)\s*([\pL]*)\s*`)
 	thousands = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2}[.,]\d{3}($|\D)`)
@@ -95,7 +95,7 @@ func ParseSize(typed string) (int64, error) {
 	return n, nil
 }
 
-// times returns number multiplied by unit. number must have been matched by the regexp quantity.
+// times returns number multiplied by unit. The number must come from a match of the quantity pattern.
 func times(number string, unit int64) *big.Rat {
 	n, _ := new(big.Rat).SetString(number)
 	return n.Mul(n, big.NewRat(unit, 1))

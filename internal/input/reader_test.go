@@ -152,7 +152,7 @@ func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 	}
 
 	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
-	// makes a no-break space plain, whereas JSON changes nothing.
+	// replaces a no-break space with a plain one, whereas the JSON function changes nothing.
 	var e entry
 	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
 		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)

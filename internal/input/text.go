@@ -10,11 +10,12 @@ import (
 )
 
 const (
-	// largeFile is the size in bytes above which an oversized file may be rejected without being read. Smaller files are read,
-	// which may yield a more helpful error.
+	// largeFile is a size in bytes. A file that exceeds both its limit and this size may be rejected without being read. Smaller
+	// files are read, which may yield a more helpful error.
 	largeFile = 16 << 20
 
-	// maxSavedPerByte is the largest number of bytes in a file that decode to one byte of text: CR LF in UTF-16 becomes LF.
+	// maxSavedPerByte is the largest ratio of a file's size to its decoded size. In UTF-16, the four bytes of CR LF decode to one
+	// LF.
 	maxSavedPerByte = 4
 )
 
@@ -38,7 +39,7 @@ func tooLong(name string, limit int) error {
 
 // DecodeText decodes the content of a text file with Reader.ReadAll.
 func DecodeText(saved []byte, name string) ([]byte, error) {
-	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // UTF-16 may grow by half as UTF-8
+	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // converting UTF-16 to UTF-8 may add 50%
 }
 
 // CheckUTF8 returns an error that names the first line of text that is not UTF-8.

@@ -11,8 +11,8 @@ import (
 
 const alice = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 
-// expectParsed parses each key of cases, and compares the result with its value. A value that begins with "!" is a substring of
-// the expected error.
+// expectParsed parses each key of cases, and compares the result with the map's value for that key. A value that begins with "!"
+// is a substring of the expected error.
 func expectParsed[T any](t *testing.T, parse func(string) (T, error), cases map[string]string) {
 	t.Helper()
 	for typed, want := range cases {
@@ -33,8 +33,8 @@ func infallible(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
 
-// ID removes what mail and word processors add: spaces, quotes, capitals and line breaks. It refuses look-alike letters,
-// here a Cyrillic "с" and the Kelvin sign, and names them.
+// ParseID removes what mail programs and word processors add: spaces, quotes, capitals and line breaks. It rejects look-alike
+// letters, here a Cyrillic "с" and the Kelvin sign, and the error names them.
 func TestIDCleansPastedIdentifiers(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, ParseID, map[string]string{
@@ -87,7 +87,7 @@ func TestDurationsSizesAndNumbersAreParsedLeniently(t *testing.T) {
 		"9000000000TiB": "!expected",
 	})
 
-	// The next four functions only normalise. They return input that they do not understand unchanged.
+	// The next four functions only normalise. If they do not understand the input, they return it unchanged.
 	expectParsed(t, infallible(NormaliseInt), map[string]string{
 		"030":       "30",
 		"0":         "0",

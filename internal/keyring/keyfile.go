@@ -88,7 +88,7 @@ func (ring *Keyring) DecryptKey(k KeyFile) (KeyFile, error) {
 	return k, nil
 }
 
-// decryptResult is a cached result of Keyring.Decrypt.
+// decryptResult is the cached result of decrypting one key file.
 type decryptResult struct {
 	plain []byte
 	err   error
@@ -110,9 +110,9 @@ func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
 	return *k.Private, nil
 }
 
-// UseServerAgentTimeout makes keys that are read afterwards use the short keyfile.ServerTimeout for ssh-agent signatures. Servers call
-// it.
+// UseServerAgentTimeout sets the ssh-agent timeout to the short keyfile.ServerTimeout, for all keys that are read afterwards.
+// Servers call it.
 func (ring *Keyring) UseServerAgentTimeout() { ring.unattended = true }
 
-// AgentKeys returns the ssh-agent keys that ReadKey has read since UseServerAgentTimeout.
+// AgentKeys returns the ssh-agent keys that ReadKey has read since UseServerAgentTimeout was called.
 func (ring *Keyring) AgentKeys() []jws.PrivateKey { return ring.agentKeys }

@@ -19,8 +19,8 @@ type Env interface {
 	// WalletDir returns the directory in which keys are looked up by name, or "" if there is none.
 	WalletDir() wallet.Dir
 
-	// GivenPassphrase returns the configured passphrase sources: the path of a file whose first line is the passphrase, and a
-	// passphrase to use if that path is empty. Both may be empty.
+	// GivenPassphrase returns the configured passphrase sources. file is the path of a file whose first line is the passphrase.
+	// If file is empty, the second result is the passphrase itself. Both may be empty.
 	GivenPassphrase() (file, passphrase string)
 
 	// AskSecret prompts for a line of input without echoing it. It returns ErrNoTerminal if there is no terminal.
@@ -51,8 +51,8 @@ type Signer struct {
 	InWallet bool // the file is in the wallet directory
 }
 
-// Key reads the private key that a flag names: a key file or, if there is no such file, the name of a key in
-// the wallet directory. Its errors are usage errors.
+// Key reads the private key that a flag names. The flag's value is the path of a key file or, if there is no such file, the name
+// of a key in the wallet directory. Its errors are usage errors.
 func (ring *Keyring) Key(name string) (Signer, error) {
 	file, inWallet := ring.KeyPath(name)
 	key, err := ring.ReadKey(file)
@@ -79,8 +79,8 @@ func (ring *Keyring) KeyPath(name string) (file string, inWallet bool) {
 	return file, true
 }
 
-// PublicKey resolves a flag's value to a public key. The value is a Multikey, or a key file or key name as for Key. private is
-// nil unless the file holds the private key.
+// PublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method accepts.
+// The private result is nil unless the file holds the private key.
 func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(arg); err == nil {
 		return key.Multikey(), nil, nil
@@ -127,7 +127,7 @@ func (ring *Keyring) nearKey(name string) string {
 }
 
 // RotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey of a key
-// that is stored elsewhere. strongest is the first key whose private key is available, or nil.
+// that is stored elsewhere. The strongest result is the first key whose private key is available, or nil.
 func (ring *Keyring) RotationKeys(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
 	for _, arg := range args {
 		public, private, err := ring.PublicKey(arg)

@@ -39,7 +39,7 @@ func (c *ClientIdentifier) Source(r *http.Request) Source {
 // warnEvery is how often WarnIfUntrustedProxy repeats its warning.
 const warnEvery = time.Hour
 
-// sharedSpace is the range of RFC 6598, which clouds and container networks use like a private one.
+// sharedSpace is the address range of RFC 6598, which clouds and container networks use as a private range.
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
 // WarnIfUntrustedProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since all of

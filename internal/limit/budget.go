@@ -13,7 +13,7 @@ import (
 // UnlimitedTotal is the Total of a Budget that has only per-address limits.
 const UnlimitedTotal = math.MaxInt64 / 2
 
-// Budget limits how much of one resource the requests in progress may hold (Budgets in docs/reference/limits.md).
+// Budget limits how much of one resource the requests in progress may hold (see "Budgets" in docs/reference/limits.md).
 //
 // One address may hold up to Share, but never more than a quarter of what is free. An IPv6 /48 may hold wire.SiteShares times
 // Share, but never more than half of what is free. So a few clients cannot take everything: each further client gets less, and a
@@ -34,8 +34,8 @@ type Budget struct {
 	held map[netip.Prefix]int64 // keyed by /32, /64 and /48; has no zero entries
 }
 
-// Acquire reserves n units for a client. The caller returns them with Release. The error's kind is Unavailable if the server has
-// too little left, or if the client holds nothing yet. Otherwise it is Quota.
+// Acquire reserves n units for a client. The caller returns them with Release. The error's kind is Quota if the client already
+// holds some units and would exceed its share. For any other rejection it is Unavailable.
 func (b *Budget) Acquire(from Source, n int64) error {
 	return b.takeOf(b.Total, from, n)
 }

@@ -10,11 +10,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// RateLimiter is a per-address rate limiter. An IPv6 /48 as a whole gets wire.SiteShares times an address's rate. A nil *Rates allows
-// everything.
+// RateLimiter is a per-address rate limiter. An IPv6 /48 as a whole gets wire.SiteShares times an address's rate. A nil
+// *RateLimiter allows everything.
 type RateLimiter struct{ address, site *Buckets[netip.Addr] }
 
-// NewRateLimiter returns a limiter that allows each address rate tokens per second, with bursts of up to burst.
+// NewRateLimiter returns a limiter with a token bucket for each address. rate is in tokens per second, and burst is the bucket's
+// size.
 func NewRateLimiter(rate, burst float64) *RateLimiter {
 	return &RateLimiter{NewBuckets[netip.Addr](rate, burst), NewBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
 }
@@ -109,8 +110,8 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. dropped is the number of lines suppressed
-// for this key since the last allowed line.
+// AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. The dropped result is the number of
+// lines suppressed for this key since the last allowed line.
 func (b *Buckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
 	s := b.shard(a)
 	s.mu.Lock()
@@ -157,7 +158,7 @@ func (b *Buckets[K]) shard(a K) *bucketShard[K] {
 	return &b.shards[maphash.Comparable(b.seed, a)%bucketShards]
 }
 
-// fill returns the bucket for key a, refilled up to now. The caller holds s.mu.
+// fill returns the key's bucket, with the tokens that it has gained up to now. The caller holds s.mu.
 func (b *Buckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
 	e, ok := s.entries[a]
 	if !ok {

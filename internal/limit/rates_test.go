@@ -46,8 +46,8 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	}
 }
 
-// A bucket that lacks less than a nanosecond's worth of tokens still reports a wait. A wait of 0 would let the caller
-// pass without taking a token.
+// Take reports a wait even if the missing tokens would arrive within a nanosecond. A wait of 0 would let the caller pass without
+// taking a token.
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)

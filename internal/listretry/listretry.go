@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// forgetAfter is how long, in addition to the retry window, an outage is remembered after its last failure.
+// An outage is forgotten once the retry window plus forgetAfter has passed since its last failure.
 const forgetAfter = time.Minute
 
-// UnknownWait is the value of wait for Tracker.Failed when a resolver may keep returning a cached failure, and has not said for
-// how long.
+// UnknownWait is a special wait argument for Tracker.Failed. It means that a resolver may keep returning a cached failure, and
+// has not said for how long.
 const UnknownWait time.Duration = -1
 
 // Tracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
@@ -21,7 +21,7 @@ type Tracker struct {
 
 	mu      sync.Mutex
 	servers map[string]outage
-	items   map[string]outage // gives a bad item its own window, which the server's successes do not reset
+	items   map[string]outage // a failing item has its own window, so that successes of other items do not reset it
 }
 
 // outage has the times of the first and the latest failure.

@@ -85,8 +85,8 @@ func qualityOf(value string) float64 {
 
 // specificity ranks how closely w matches a media type, from 0 (no match) to 4 (exact match).
 //
-// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. If its
-// quality is 0, it excludes only the variant with those parameters, and so does not match.
+// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. The exception
+// is such an element with quality 0: it excludes only the variant with those parameters, so it does not match the plain type.
 func (w *acceptElement) specificity(mediaType string) int {
 	major, _, _ := strings.Cut(mediaType, "/")
 	switch {
@@ -198,12 +198,12 @@ func quickAccept(header []string) (representation, bool) {
 	return 0, false
 }
 
-// negotiate returns the representation in offers that an Accept header prefers. A client that accepts
-// anything gets the first. If none is acceptable, ok is false and best is the first.
+// negotiate returns the representation in offers that an Accept header prefers. A client that accepts anything gets the first
+// offer. If no offer is acceptable, negotiate returns the first offer and false.
 //
-// In drafts of DID Resolution, a result had the type application/ld+json with the profile
-// https://w3id.org/did-resolution. Some clients still ask for it (the Universal Resolver's front end,
-// Veramo), and read any JSON. They get the result with its present type.
+// In drafts of DID Resolution, a result had the type application/ld+json with the profile https://w3id.org/did-resolution. Some
+// clients (the Universal Resolver's front end, Veramo) still request that type, but accept any JSON. They get the result with its
+// current media type.
 func negotiate(header []string, offers ...representation) (best representation, ok bool) {
 	types := make([]string, len(offers), len(offers)+1)
 	for i, as := range offers {

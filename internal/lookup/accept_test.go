@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// negotiate picks the offered representation with the highest quality in an Accept header. The most specific matching range
-// gives a type its quality, and q=0 excludes it. If only a wildcard decides, the first offer wins.
+// negotiate picks the offered representation with the highest quality in an Accept header. A type's quality comes from the most
+// specific range that matches it, and q=0 excludes the type. If only a wildcard matches, the first offer wins.
 func TestNegotiatePicksPreferredMediaType(t *testing.T) {
 	t.Parallel()
 	const notAcceptable = representation(255)
@@ -39,7 +39,7 @@ func TestNegotiatePicksPreferredMediaType(t *testing.T) {
 		"*/*, application/did": asDID,
 		"*/*;q=0.5, application/*;q=0, application/did+json;q=0.1": asDIDJSON,
 		"application/*;q=0.9, application/did-resolution;q=0.2":    asDID,
-		// Commas and semicolons inside quoted parameters separate nothing.
+		// A comma or semicolon inside a quoted parameter is not a separator.
 		`text/x;a="application/did,b", application/did+json`:                     asDIDJSON,
 		`text/x;a="\", application/did;q=1, \"", application/did+ld+json;q=0.1`:  asDIDLD,
 		`application/did;profile="a;q=0", application/did+json;q=0.5`:            asDID,

@@ -45,8 +45,8 @@ func (at AsOf) SetHeaders(h http.Header) {
 	}
 }
 
-// proved adds to at the headers that describe a resolver's proof: its age, and whether it is stale or incomplete. On a node p is
-// nil, and at is returned unchanged.
+// proved returns the given headers plus those that describe a resolver's proof: its age, and whether it is stale or incomplete.
+// On a node, p is nil and nothing is added.
 func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 	if p == nil {
 		return at
@@ -85,8 +85,8 @@ var stalenessValues = func() (values [64][]string) {
 
 var valueUnknown = []string{wire.StalenessUnknown}
 
-// StalenessValue returns the Dcann-Staleness header value: age in seconds, rounded up, or wire.StalenessUnknown if known is
-// false.
+// StalenessValue returns the Dcann-Staleness header value, which is the age in seconds, rounded up. If the age is not known, it
+// returns wire.StalenessUnknown.
 func StalenessValue(age time.Duration, known bool) []string {
 	if !known {
 		return valueUnknown

@@ -47,8 +47,8 @@ func unsupported(detail, header, value string) error {
 
 // timedBody reads a request body, and times out if the sender is too slow.
 //
-// The sender has an allowance of maxSilence. Time spent waiting for the sender reduces the allowance, and each byte refills
-// it at wire.BodyRate. So both a silent and a slow sender run out. Time between reads does not count.
+// The sender has a time allowance of maxSilence. Waiting for the sender uses up the allowance, and each byte received adds
+// 1/wire.BodyRate seconds to it. So both a silent and a slow sender run out of time. Time between reads does not count.
 type timedBody struct {
 	body        io.Reader
 	control     *http.ResponseController
@@ -101,8 +101,8 @@ func (b *timedBody) Read(p []byte) (int, error) {
 }
 
 // ReadBody reads a whole body of up to maxBytes. It rejects a longer body without reading the rest, because 413 takes precedence
-// over errors in the content. The reservation memory grows as bytes arrive. It may be nil if the body fits in RequestBytes, which
-// every request reserves anyway.
+// over errors in the content. The memory argument is a reservation that grows as bytes arrive. It may be nil if the body fits in
+// RequestBytes, which every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, unless the memory budget is exhausted.
 func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {

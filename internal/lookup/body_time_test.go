@@ -20,11 +20,11 @@ import (
 )
 
 // A steady upload may take longer than wire.AnswerTimeout, over both HTTP/1 and HTTP/2. It may even exceed wire.BodyTimeout if
-// the node is the slow side.
+// the delay comes from the node reading slowly.
 func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	t.Parallel()
 
-	// The pauses of each case add up to twice the timeout that it tests.
+	// In each case, the pauses add up to twice the timeout under test.
 	const piece, pieces = 16 << 10, 20
 	for _, c := range []struct {
 		what         string
@@ -52,7 +52,7 @@ func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	}
 }
 
-// sendPieces returns a body of count pieces of size bytes, each after a pause.
+// sendPieces returns a body that arrives in count pieces, with a pause before each. Each piece has size bytes.
 func sendPieces(size, count int, pause time.Duration) io.Reader {
 	body, in := io.Pipe()
 	go func() {

@@ -26,9 +26,9 @@ var (
 	fileCost    = cost{requests: 1.0 / 20, bytes: 16 << 10} // nothing is rendered: all requests share the file's bytes
 )
 
-// newBudget returns a limit on what the requests in flight may hold at a time, such as bytes or open streams. All clients
-// together may hold total, and one IP address at most share. name is the budget's label in the metrics. what names the limited
-// things in the error message, such as "streams of events".
+// newBudget returns a limit on what the requests in flight may hold at a time, such as bytes or open streams. total is the limit
+// for all clients together, and share is the limit for one IP address. name is the budget's label in the metrics. The what
+// argument describes the resource in error messages, such as "streams of events".
 func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget {
 	refused := m.limited.WithLabelValues(name)
 	b := &limit.Budget{Total: total, Share: share, MaxSmall: RequestBytes, Refuse: func(kind registry.Kind) error {

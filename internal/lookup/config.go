@@ -111,7 +111,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// ApplyDefault replaces 0 by the default, and a negative value by 0. After that, 0 means no limit, or no cache.
+// ApplyDefault sets *v to def if it is 0, and to 0 if it is negative. In the result, 0 means no limit, or no cache.
 func ApplyDefault[T int | int64 | time.Duration](v *T, def T) {
 	if *v == 0 {
 		*v = def

@@ -16,8 +16,8 @@ import (
 
 // This file dereferences DID URLs (W3C DID Resolution): it returns one key or service, or redirects to a service's URL.
 
-// dereference responds to a DID URL that selects a service or a fragment of the document. v is the record, and at holds its
-// freshness headers.
+// dereference responds to a DID URL that selects a service or a fragment of the document. v is the record, and the AsOf argument
+// holds its freshness headers.
 func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *view.Record, at AsOf, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
@@ -89,11 +89,11 @@ func redirect(c *echo.Context, location string, at AsOf) {
 	c.Response().WriteHeader(http.StatusSeeOther)
 }
 
-// locate resolves ref against endpoint (RFC 3986), and adds fragment unless that is empty. endpoint is an absolute URL whose
-// path ends in /.
+// locate resolves ref against endpoint (RFC 3986), and adds fragment unless that is empty. endpoint is an absolute URL whose path
+// ends in /.
 //
-// The result must stay below the endpoint, even if a server on the way decodes the path once too often. Otherwise the error's
-// kind is Invalid.
+// The result must stay below the endpoint, even if an intermediate server decodes the path twice or more. If it would not, locate
+// returns an error of kind Invalid.
 func locate(endpoint, ref, fragment string) (string, error) {
 	base, err := url.Parse(endpoint)
 	if err != nil {
@@ -118,8 +118,8 @@ func locate(endpoint, ref, fragment string) (string, error) {
 	return target.String(), nil
 }
 
-// parseReference parses a relative reference, with the checks that need no endpoint. If fragment is not empty, ref must
-// have none. The error's kind is Invalid.
+// parseReference parses a relative reference, and runs the checks that do not depend on the endpoint. If the fragment argument is
+// set, ref must not have a fragment of its own. The error's kind is Invalid.
 func parseReference(ref, fragment string) (*url.URL, error) {
 	if !consistsOf(ref, "-._~!$&'()*+,;=:@/?#") || strings.Count(ref, "#") > 1 {
 		return nil, Invalid("relativeRef %s: expected a relative reference of RFC 3986", quoted(ref))
@@ -141,9 +141,9 @@ func hasSchemeOrAuthority(u *url.URL) bool {
 	return hasScheme || u.Host != "" || u.User != nil
 }
 
-// isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded
-// path must have no dot segments, backslashes or control characters. Some servers cut a decoded path at a
-// parameter, a query, a fragment or a space, so a dot segment before one of these is refused, too.
+// isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded path must have no
+// dot segments, backslashes or control characters. Some servers truncate a decoded path at a parameter, a query, a fragment or a
+// space, so a segment that would become "." or ".." that way is rejected too.
 func isBelow(base, path string) bool {
 	if !strings.HasPrefix(path, base) {
 		return false

@@ -70,7 +70,7 @@ func TestRelativeRefCannotEscapeServiceEndpoint(t *testing.T) {
 		"%2e%2e%230":                  "", // becomes a fragment on a server that decodes first
 		"%2e%2e%3fq":                  "",
 		"%2e%2e%20/x":                 "",
-		"%c0%ae%c0%ae/x":              "", // an overlong dot
+		"%c0%ae%c0%ae/x":              "", // an overlong UTF-8 encoding of a dot
 
 		// These contain control characters, or are malformed.
 		"a%00":                "",
@@ -108,8 +108,8 @@ func TestRelativeRefCannotEscapeServiceEndpoint(t *testing.T) {
 	}
 }
 
-// Decoding must take linear time, even for input that was percent-encoded hundreds of thousands of times. If it ran in rounds,
-// this test would take minutes.
+// Decoding must take linear time, even for input that was percent-encoded hundreds of thousands of times. If the decoder made one
+// pass for each layer of encoding, this test would take minutes.
 func TestNestedPercentEncodingDecodesInLinearTime(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{

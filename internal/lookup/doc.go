@@ -3,13 +3,14 @@
 // routes of their own. Package registry/wire defines the bodies and statuses, and openapi.yaml describes all routes of both
 // servers. Start at server.go, which lists the shared routes, and continue with resolution.go, which resolves a DID.
 //
-// A read parses its query, passes the Source's read barrier, and takes the response from the cache (cache.go) or renders it from
-// a view (render.go, document.go). Handlers use echo. They return errors, and errors.go renders them.
+// A read request has its query parsed, and waits at the Source's read barrier. The response then comes from the cache (cache.go),
+// or is rendered from a view (render.go, document.go). Handlers use the Echo framework. They return errors, and errors.go renders
+// them.
 //
 // Clients must not be able to exhaust the memory and CPU that a node needs for Raft, so all handlers share one Resources.
 // limits.go implements the rate limits, and budget.go the limits on concurrent requests and their memory. throttle.go slows bulk
 // work down while the machine is overloaded. pages.go and stream.go write long responses, with deadlines for slow clients.
 //
-// Most requests read a passport whose response is cached. That hot path (identifier in resolution.go, send in cache.go) uses no
-// goroutine, timer, context value or log line, and its header values are formatted when the response is rendered.
+// Most requests read a passport whose response is cached. That hot path is the function identifier in resolution.go, and send in
+// cache.go. It uses no goroutine, timer, context value or log line, and its header values are preformatted.
 package lookup

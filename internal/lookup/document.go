@@ -54,8 +54,9 @@ func WithoutStolenKeys(v *view.Record, ring registry.Keyring) []registry.Key {
 	})
 }
 
-// authenticates and asserts report whether a key belongs under authentication and under assertionMethod. A retired key
-// belongs under neither. It stays under verificationMethod, so that its earlier signatures can be verified.
+// The functions authenticates and asserts report whether a key belongs under "authentication" and "assertionMethod",
+// respectively. A retired key belongs under neither. It stays under "verificationMethod", so that its earlier signatures can be
+// verified.
 func authenticates(k *registry.Key) bool {
 	return k.Retired == nil && (k.Has(registry.UseAuth) || k.Has(registry.UseSign))
 }
@@ -123,9 +124,9 @@ func documentMetadata(v *view.Record, now registry.Millis) wire.DocumentMetadata
 	return m
 }
 
-// accreditationIn returns the accreditation for a document's metadata. It is nil except for the newest version of an active
-// organisation. An earlier version may list roles that were never accredited, and a JWT's issuer can name any version. A lookup
-// by time also gets nil, because the organisation may have been suspended at that time.
+// accreditationIn returns the accreditation for a document's metadata. Only the newest version of an active organisation has one.
+// An earlier version gets nil, because it may list roles that were never accredited, and a JWT's issuer can name any version. A
+// lookup by time also gets nil, because the organisation may have been suspended at that time.
 func accreditationIn(v *view.Record) *wire.Accreditation {
 	o := v.Organisation
 	if o == nil || o.Record == nil || v.Status != registry.Active || v.Version != v.Head || v.ByTime {

@@ -70,7 +70,7 @@ func recoverAsError(err *error) {
 // the panic.
 func NewPanicError(value any) error { return &panicError{value: value, stack: debug.Stack()} }
 
-// fail is echo's error handler. It receives only echo's own errors, for requests that match no route.
+// fail is the Echo framework's error handler. It receives only Echo's own errors, for requests that match no route.
 func (s *Server) fail(c *echo.Context, err error) {
 	rt := &Route{name: "none"}
 	if status := echo.StatusCode(err); status != 0 {
@@ -93,8 +93,8 @@ type errorResponse struct {
 	contentType string
 	body        []byte
 	retryAfter  int64
-	// retryStream is set for a browser's EventSource, which would never reconnect after an error status. It is an empty
-	// event stream that says when to retry, and is sent instead of body, with status 200.
+	// retryStream, if set, is sent with status 200 instead of body. It is an empty event stream that says when to retry. A
+	// browser's EventSource needs it, because it would never reconnect after an error status.
 	retryStream []byte
 }
 
@@ -112,8 +112,8 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	}
 
 	h := c.Response().Header()
-	// Errors have no freshness headers (AsOf), with two exceptions. A 404 keeps those that its handler has set, because the
-	// absence of a record can be out of date too. A retry stream has them like any other event stream.
+	// Errors have no freshness headers (AsOf), with two exceptions. A 404 keeps those that its handler has set, because a "not
+	// found" result can be stale too. A retryStream response has them, like any other event stream.
 	var at AsOf
 	if out.status == http.StatusNotFound {
 		at = AsOf{Index: h["Dcann-Index"], Staleness: h["Dcann-Staleness"], Sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}
@@ -207,9 +207,9 @@ func (s *Resources) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here only if LogUnanswered is set; if it is not,
-// package requestlog writes a line without the error's text. Either way, lines for 502 and 503 are rate-limited, and a failed
-// readiness probe is logged at most once a minute.
+// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here only if LogUnanswered is set. Otherwise
+// package requestlog logs it, without the error's text. Lines for 502 and 503 are always rate-limited, and a failed readiness
+// probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {

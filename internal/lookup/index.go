@@ -30,7 +30,7 @@ func parseIndex(words template.FuncMap) *template.Template {
 // HomePage is the content of the home page.
 type HomePage struct {
 	Resolver  bool
-	Countries []registry.Country // on a node: its own, or none before its first policy
+	Countries []registry.Country // on a node: its own country, or none until it has a policy
 	Health    readiness.Report
 	Contact   string
 
@@ -65,8 +65,8 @@ func (p HomePage) ExampleID() string {
 	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
 }
 
-// ServeHome registers the home page at /. words holds the explorer's template functions, so that all pages format countries,
-// numbers and times alike. describe returns the content that differs between nodes and resolvers.
+// ServeHome registers the home page at /. The words argument holds the explorer's template functions, so that all pages format
+// countries, numbers and times alike. The describe callback returns the content that differs between nodes and resolvers.
 func (s *Server) ServeHome(words template.FuncMap, describe func(context.Context) HomePage) {
 	indexTemplate := parseIndex(words)
 	s.Route([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {

@@ -38,8 +38,8 @@ func appendWithContext(dst []byte, context string, object any) []byte {
 	return dst
 }
 
-// The remaining functions write JSON without reflection, because a batch renders a record for each line. A record takes 0.4 µs
-// this way, and 3.5 µs with the encoder. The tests compare both outputs.
+// The remaining functions write JSON without reflection, for speed, because a batch renders a record for each line. A record
+// takes 0.4 µs this way, and 3.5 µs with the encoder. The tests compare both outputs.
 
 // AppendString appends s as a JSON string. Like package wire's encoder, it escapes only what must be escaped.
 func AppendString[T ~string](dst []byte, s T) []byte {

@@ -67,8 +67,8 @@ func renderAccreditedSet(buffer []byte, v *view.Record, role registry.Role, now 
 }
 
 // renderJWKSet renders a record's keys as a JWK Set. For a moved passport it returns an error and not an empty set, because the
-// passport has keys in its new country. A suspended or revoked organisation gets an empty set although its record still lists
-// keys, because a JOSE library cannot see the status.
+// passport has keys in its new country. A suspended or revoked organisation gets an empty set, although its record still lists
+// keys. Otherwise a JOSE library, which cannot see the status, would trust those keys.
 func renderJWKSet(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
 	if v.Status == registry.Moved {
 		return nil, movedAway(v)
@@ -109,8 +109,8 @@ type jwk struct {
 
 // jwkOf converts a key to a JWK. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
 //
-// Some libraries ignore a key without alg, but Ed25519 keys omit it because no value works everywhere. Our JWS headers use the
-// alg Ed25519 (RFC 9864), so the jose library would skip a key with the alg EdDSA, while PyJWT skips a key with the alg Ed25519.
+// Ed25519 keys omit "alg", although some libraries ignore a key without it, because no value works everywhere. PyJWT skips a key
+// whose "alg" is "Ed25519". The jose library would skip one with "EdDSA", since our JWS headers say "Ed25519" (RFC 9864).
 func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	x, y, err := coordinates(key.Key)
 	if err != nil {
@@ -126,8 +126,8 @@ func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil
 }
 
-// coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. The key was validated when its
-// operation was accepted. jws.ParseMultikey would do that again, which takes longer than all the rest of a lookup.
+// coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. It avoids jws.ParseMultikey, whose
+// validation takes longer than all the rest of a lookup. The key was already validated when its operation was accepted.
 func coordinates(key jws.Multikey) (x, y []byte, err error) {
 	// A Multikey is "z", followed by the base58 of a two-byte codec and the public key.
 	const codecBytes, coordinateBytes = 2, 32

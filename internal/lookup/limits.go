@@ -59,8 +59,8 @@ func (l *Limits) request(from limit.Source, n float64) error {
 	return nil
 }
 
-// Charge bills an accepted request as n additional requests, for the work that it caused. It uses a negative Refund, which unlike
-// Take always succeeds.
+// Charge counts n extra requests against the client's rate limit, for the work that an accepted request caused. It uses a
+// negative Refund, which unlike Take always succeeds.
 func (l *Limits) Charge(from limit.Source, n int) { l.Requests.Refund(from, -float64(n), time.Now()) }
 
 // CountCreation counts one new record against the client's limit. The caller calls refund if no record was created after all.

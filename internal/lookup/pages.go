@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// EntriesPerPageStep is the number of entries in one step of a Page.
+// EntriesPerPageStep is the number of entries that a Page renders in one step.
 const EntriesPerPageStep = 16
 
 // NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextStepSize.
@@ -33,7 +33,7 @@ type Page struct {
 	paused   time.Duration // the sum of all pauses
 }
 
-// ServePage calls render to fill a page of at most maxEntries entries, and sends it with the freshness headers at.
+// ServePage calls render to fill a page of at most maxEntries entries, and sends it with the given freshness headers.
 func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render func(context.Context, *Page) error) error {
 	ctx := c.Request().Context()
 	p := &Page{Memory: limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}, Left: maxEntries}
@@ -107,7 +107,7 @@ func (p *Page) EndStep(ctx context.Context, n int) error {
 // and reserves memory.
 func (p *Page) Yield(ctx context.Context) error { return p.EndStep(ctx, 0) }
 
-// Send writes the page as the response, with the freshness headers at.
+// Send writes the page as the response, with the given freshness headers.
 func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
 	if p.Memory.Size() > 0 { // EndStep has reserved the maximum; adjust that to the real size
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {
@@ -130,7 +130,7 @@ func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
 	if err := CheckPreconditions(c.Request()); err != nil {
 		return err
 	}
-	if w.Write(p.Body) == nil { // otherwise the client has disconnected
+	if w.Write(p.Body) == nil { // a failed write means that the client has disconnected
 		_ = w.End()
 	}
 	return nil

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// evalPreconditions evaluates If-Match and If-None-Match (RFC 9110, section 13.2.2). Call it after all other checks, just
-// before r is carried out. etag is the ETag of the selected representation, or "" if it has none.
+// evalPreconditions evaluates If-Match and If-None-Match (RFC 9110, section 13.2.2). Call it after all other checks, just before
+// r is carried out. etag is the ETag of the selected representation, or "" if it has none.
 //
-// notModified means that the client gets 304, and an error that it gets 412. Preconditions on dates are ignored, because no
-// representation has a modification date.
+// If notModified is true, the client gets 304. If there is an error, the client gets 412. Preconditions on dates are ignored,
+// because no representation has a modification date.
 func evalPreconditions(r *http.Request, etag string) (notModified bool, err error) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	exists := reads || etag != "" // a path that only accepts POST has no representation
@@ -37,8 +37,8 @@ func preconditionFailed(header, why string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusPreconditionFailed, header+" is not met: "+why)}
 }
 
-// etagMatches reports whether lists of entity tags contain etag or *. A weak comparison treats W/"x" like "x"
-// (RFC 9110, section 8.8.3.2).
+// etagMatches reports whether any of the entity tag lists contains etag or *. A weak comparison treats W/"x" like "x" (RFC 9110,
+// section 8.8.3.2).
 func etagMatches(lists []string, etag string, weakly bool) bool {
 	etag, weakETag := strings.CutPrefix(etag, "W/")
 	for _, list := range lists {

@@ -14,8 +14,8 @@ import (
 
 // This file parses query parameters. All its errors have the kind Invalid.
 
-// ParseQuery parses a query strictly. It refuses parameters that are not in allowed, or that are given twice. The
-// error's kind is Invalid.
+// ParseQuery parses a query strictly. It rejects parameters that are repeated, or missing from the allowed list. The error's kind
+// is Invalid.
 func ParseQuery(r *http.Request, allowed ...string) (url.Values, error) {
 	q, err := decodeQuery(r.URL.RawQuery)
 	if err != nil {

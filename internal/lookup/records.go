@@ -20,7 +20,7 @@ func (s *resolveHandlers) record(c *echo.Context) error {
 	return s.serveRecord(c, q, fresh, asRecord, renderRecord)
 }
 
-// recordRenderer renders a record in one representation, for the time now. It appends the body to the empty buffer.
+// recordRenderer renders a record in one representation, as of the given time. It appends the body to buffer, which is empty.
 type recordRenderer func(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error)
 
 func renderRecord(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {

@@ -22,8 +22,8 @@ const (
 )
 
 // showsFinalAt reports whether to render finalAt, that is, whether the last change can still be undone according to v. A resolver
-// keeps rendering finalAt until it has a proof from after that time. The resolver cannot rely on its clock, because the change
-// may have been undone since the last proof.
+// keeps rendering finalAt until it has a proof dated after finalAt. The resolver cannot rely on its clock, because the change may
+// have been undone since the last proof.
 func showsFinalAt(v *view.Record, now registry.Millis) bool {
 	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
 }
@@ -92,7 +92,7 @@ func closeProved(dst []byte, name string, v *view.Record) []byte {
 	return append(dst, '}')
 }
 
-// AppendTime writes ,"name": and the time at.
+// AppendTime writes ,"name": and the given time.
 func AppendTime(dst []byte, name string, at registry.Millis) []byte {
 	dst = append(AppendMemberName(dst, name), '"')
 	return append(wire.AppendTime(dst, at), '"')

@@ -91,7 +91,7 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 	if req.plainJSON {
 		labelAsJSON(ResponseOf(c))
 	}
-	if req.fresh.MinIndex.Number() > 0 { // describeRequest misses a min_index in the body
+	if req.fresh.MinIndex.Number() > 0 { // describeRequest does not see a min_index that is in the body
 		requestlog.ExpectSlow(ResponseOf(c).ResponseWriter)
 	}
 
@@ -151,7 +151,7 @@ func (s *resolveHandlers) answer(c *echo.Context, req *resolution) (err error) {
 	}
 
 	now := s.records.Now()
-	if v.Status != registry.Active { // at the version that was asked for
+	if v.Status != registry.Active { // the status of the requested version
 		return s.send(c, deactivated(req, v, now), at)
 	}
 	if req.partial() {
@@ -193,9 +193,8 @@ func renderResolution(body []byte, as representation, v *view.Record, now regist
 	return newRenderedDocument(form.contentType, body, v, now)
 }
 
-// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node it adds the Dcann-Incomplete header,
-// which a resolver takes from its proof instead. The ETag covers that header, because a 304 cannot remove it from a client's
-// cache.
+// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node it adds the Dcann-Incomplete header. (A
+// resolver derives that header from its proof.) The ETag covers the header, because a 304 cannot remove it from a client's cache.
 func newRenderedDocument(contentType []string, body []byte, v *view.Record, now registry.Millis) *rendered {
 	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
 	if why := MissingServiceReason(v); why != "" && v.Proof == nil {
@@ -205,7 +204,7 @@ func newRenderedDocument(contentType []string, body []byte, v *view.Record, now 
 	return a
 }
 
-// ResolutionResult returns the result of DID Resolution for v, as a server sends it at the time now.
+// ResolutionResult returns the result of DID Resolution for v, as a server would send it at the given time.
 func ResolutionResult(v *view.Record, now registry.Millis) []byte {
 	if v.Status != registry.Active {
 		return deactivated(new(resolution), v, now).body

@@ -18,7 +18,7 @@ import (
 type resolution struct {
 	id          registry.ID
 	as          representation // the media type of the response
-	plainJSON   bool           // the response is labelled application/json instead
+	plainJSON   bool           // send the response with Content-Type application/json instead
 	versionID   registry.OpID
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
@@ -52,8 +52,8 @@ func (r *resolution) redirects() bool {
 }
 
 // dereferences reports whether the request dereferences a DID URL, as opposed to resolving a DID. The specification defines
-// different results and errors for the two operations. If the negotiated media type is that of a resolution result or a
-// dereferencing result, the media type determines the operation. Otherwise the identifier's form does.
+// different results and errors for the two operations. If the client negotiated a resolution result or a dereferencing result,
+// that choice determines the operation. Otherwise the form of the identifier does.
 func (r *resolution) dereferences() bool {
 	return r.as == asDereferenced || r.as != asResolution && r.isDIDURL()
 }
@@ -105,8 +105,8 @@ func parseResolution(target, query string, body []byte, accept []string) (*resol
 // parse reports errors in the order of the specification: syntax, method, unknown options, invalid options.
 func (r *resolution) parse(target, query string, body []byte, accept []string) *resolutionError {
 	u := cutDIDURL(target)
-	// The format of an error depends on whether this is resolving or dereferencing. So read the options and Accept first, and
-	// keep their errors for later.
+	// The format of an error depends on whether the request resolves or dereferences. So parse the options and Accept first, but
+	// report their errors later.
 	options, optionsErr := readOptions(u.query, query, body)
 	if name := options.Get("accept"); name != "" {
 		accept = []string{name}
@@ -176,8 +176,8 @@ func readOptions(didQuery, query string, body []byte) (url.Values, *resolutionEr
 	return options, nil
 }
 
-// addParameters decodes a query into options. Unlike in a form, + stays a plus sign, because a relative reference may contain
-// one. The error's kind is Invalid.
+// addParameters decodes a query into options. Unlike in form encoding, + stays a plus sign, because a relative reference may
+// contain one. The error's kind is Invalid.
 func addParameters(options url.Values, query string) error {
 	for part := range strings.SplitSeq(query, "&") {
 		if part == "" {
@@ -337,9 +337,9 @@ func (r *resolution) parseAccept(accept []string) *resolutionError {
 		return nil
 	}
 
-	// Many HTTP clients send Accept: application/json by default. They get the key or service that a fragment names, or else the
-	// default representation. This check comes last, so that the specification's media types win wherever they appear in the
-	// header.
+	// Many HTTP clients send Accept: application/json by default. If such a request has a fragment, it gets that key or service.
+	// Otherwise it gets the default representation. This check comes last, so that the specification's media types win wherever
+	// they appear in the header.
 	if _, ok := preferred(accept, wire.TypeJSON); ok {
 		r.as = offers[0]
 		if r.fragment != "" {

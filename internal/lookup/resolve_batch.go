@@ -27,8 +27,8 @@ const (
 	firstAhead = 2        // chunks rendered before the first write succeeds, as some clients never read
 )
 
-// chunk is a part of a batch. Once done is closed, out holds the rendered lines, and ids holds the identifiers that did not fit
-// in ChunkBytes.
+// chunk is a part of a batch. Once the done channel is closed, the out field holds the rendered lines, and ids holds the
+// identifiers that did not fit in ChunkBytes.
 type chunk struct {
 	ids  []string
 	out  *[]byte
@@ -195,8 +195,8 @@ func scanStrings(text string) (list []string, ok bool) {
 func (b *Batch) RenderInChunks() error {
 	ids := b.IDs
 
-	// A producer goroutine splits ids into chunks, and sends each chunk to two channels. The workers receive from work, and
-	// render the chunk. writeInOrder receives from order, waits until the chunk is rendered, and writes it.
+	// A producer goroutine splits ids into chunks, and sends each chunk to two channels. The workers receive it from the work
+	// channel, and render it. writeInOrder receives it from the order channel, waits until it is rendered, and writes it.
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
@@ -255,7 +255,7 @@ func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits c
 	for part := range order {
 		w.WithoutDeadline(func() { <-part.done })
 		err := w.Write(*part.out)
-		// A chunk that reached ChunkBytes has identifiers left. Render and write these here.
+		// If a chunk reached ChunkBytes, some of its identifiers are still unrendered. Render and write them here.
 		for err == nil && len(part.ids) > 0 && ctx.Err() == nil {
 			*part.out = (*part.out)[:0]
 			w.WithoutDeadline(func() { b.renderChunk(part) })
@@ -331,7 +331,7 @@ func (b *Batch) AppendLine(dst []byte, did string, source Viewer) (out []byte) {
 	return append(dst, '}', '\n')
 }
 
-// appendRefused writes the line of an identifier whose lookup has failed with err.
+// appendRefused writes the error line for an identifier whose lookup failed with err.
 func (b *Batch) appendRefused(dst []byte, did string, err error) []byte {
 	problem := b.handlers.BatchLineProblem(b.requestID, err)
 	if len(did) > maxEcho {

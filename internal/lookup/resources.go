@@ -18,7 +18,7 @@ type Resources struct {
 
 	// Semaphores for CPU-bound work: a goroutine sends to acquire a token, and receives to release it. They leave CPU time for
 	// Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
-	WorkerTokens   chan struct{} // for rendering a batch chunk or a short proof; many tokens, as that may block on disk
+	WorkerTokens   chan struct{} // for rendering a batch chunk or a short proof; many tokens, because rendering may block on disk
 	PageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)
 	CompressTokens chan struct{} // for compressing a chunk of a response
 

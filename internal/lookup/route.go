@@ -26,7 +26,7 @@ type Route struct {
 	unlimited bool     // exempt from the rate limit and the memory budget, for monitoring
 }
 
-// Route registers handle under path. It wraps the handler once, instead of using middleware, because echo rebuilds its
+// Route registers a handler for path. It wraps the handler once, instead of using middleware, because Echo rebuilds its
 // middleware chain for every request.
 func (s *Server) Route(methods []string, path string, handle echo.HandlerFunc) *Route {
 	r := &Route{name: path, methods: methods, handle: handle, cost: requestCost, metrics: s.metrics.route(path)}
@@ -70,7 +70,7 @@ func describeRequest(c *echo.Context, rt *Route) {
 	w := ResponseOf(c).ResponseWriter
 	requestlog.SetRoute(w, rt.name)
 	if c.Request().Header[httpheader.RequestID] != nil {
-		requestlog.ID(w) // replaces an invalid client ID in the response
+		requestlog.ID(w) // if the client sent an invalid request ID, the response gets a new one
 	}
 
 	query := c.Request().URL.RawQuery
@@ -141,7 +141,7 @@ func (s *Server) preflight(path string) echo.HandlerFunc {
 		h.Set("Access-Control-Allow-Headers",
 			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID+", "+wire.HeaderKnownSize)
 		h.Set("Access-Control-Max-Age", "86400")
-		h["Cache-Control"] = ValueNoStore // browsers cache preflights by Access-Control-Max-Age instead
+		h["Cache-Control"] = ValueNoStore // browsers use Access-Control-Max-Age instead to cache preflights
 		return c.NoContent(http.StatusNoContent)
 	}
 }
@@ -159,14 +159,15 @@ var (
 	ValueNDJSON     = []string{wire.TypeNDJSON}
 )
 
-// SetCommonHeaders sets the headers that nearly all responses have. resolveHandlers.send sets them itself, except nosniff.
+// SetCommonHeaders sets the headers that nearly all responses have. The hot path, resolveHandlers.send, does not call it: it sets
+// these headers itself, and omits nosniff.
 func SetCommonHeaders(h http.Header) {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed
 	h["X-Content-Type-Options"] = valueNoSniff
 }
 
-// WriteJSON sends v, a body of package wire, as a response that must not be cached.
+// WriteJSON sends v, a response type from package wire, and marks the response as not cacheable.
 func WriteJSON(c *echo.Context, status int, v any) error {
 	body, err := wire.Encode(v)
 	if err != nil {

@@ -39,7 +39,8 @@ type Options struct {
 	// to keep the problem document.
 	RetryStream func(*http.Request, wire.Problem) []byte
 
-	// LogUnanswered makes the server log a 502 or 503 with its error. A resolver must not, because its errors name DIDs.
+	// LogUnanswered makes the server log a 502 or 503 with its error. A resolver must not set it, because a resolver's errors
+	// contain DIDs.
 	LogUnanswered bool
 
 	// IsRoutine reports whether a 502 or 503 error is expected, and so is logged at level Info. It may be nil.

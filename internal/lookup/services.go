@@ -55,14 +55,15 @@ func findService(v *view.Record, fragment string) (found service, ok bool) {
 }
 
 // unprovedServices maps each reason why a resolver may lack a proof for a strand to an error kind. A request for that strand's
-// service fails with this kind. A strand's provider may be registered in a different country from the passport. If a resolver
-// gets no proof from that country, it withholds the strand, and cannot tell whether the service exists. These reasons never occur
-// on a node.
+// service fails with this kind.
+//
+// A strand's provider may be registered in a different country from the passport. If a resolver gets no proof from that country,
+// it withholds the strand, and cannot tell whether the service exists. These reasons never occur on a node.
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
-// MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if it is complete. A failure to get a
-// proof takes precedence over a provider merely being in another country.
+// MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if it is complete. If there are
+// several reasons, "a proof could not be fetched" outranks "the provider is in another country".
 func MissingServiceReason(v *view.Record) (why registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""

@@ -51,10 +51,10 @@ type Query struct {
 	// one. A resolver then rejects a record whose proof is too old.
 	HidesStaleness bool
 
-	// NoMetadata is set if the response body has no metadata in which to flag a provider's endpoint as stale.
+	// NoMetadata is set if the response body has no metadata, and so cannot say that a provider's endpoint is stale.
 	NoMetadata bool
 
-	// KeysOnly is set if the response contains no strands, and so must not depend on their providers.
+	// KeysOnly is set if the response contains no strands, and so must not depend on the records of the strands' providers.
 	KeysOnly bool
 
 	// ForDocument is set if the view is for a DID document, which must not list stolen keys. To identify those, a node may have

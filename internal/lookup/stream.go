@@ -113,8 +113,8 @@ func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Du
 	return time.Since(began), err
 }
 
-// WithoutDeadline calls work with the write deadline cleared, because the client has nothing to read meanwhile. HTTP/2 resets
-// a stream when its deadline expires, even if nothing is being written.
+// WithoutDeadline clears the write deadline while it calls work, because nothing is written during that time. HTTP/2 resets a
+// stream when its deadline expires, even if nothing is being written.
 func (s *Stream) WithoutDeadline(work func()) {
 	_ = s.control.SetWriteDeadline(time.Time{})
 	defer s.renewDeadline()

@@ -46,7 +46,8 @@ func (s *Throttle) watch() {
 	}
 }
 
-// PauseAfter pauses after a step of work that started at began. If the CPU is not overloaded, it only calls runtime.Gosched.
+// PauseAfter pauses after a step of work, given the step's start time. If the CPU is not overloaded, it only calls
+// runtime.Gosched.
 func (s *Throttle) PauseAfter(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
 
 // pause sleeps for delay, or until the server is closed.

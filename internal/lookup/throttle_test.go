@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 )
 
-// The pause is the work's duration × the number of other requests in flight (at most 20) × the scheduler lag in whole lagUnits,
-// capped at maxPause.
+// The pause is the product of the work's duration, the number of other requests in flight (at most 20), and the scheduler lag in
+// whole lagUnits. It is capped at maxPause.
 func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

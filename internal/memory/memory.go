@@ -12,7 +12,8 @@ import (
 )
 
 // CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none. It is the lower of the hard limit
-// and memory.high, above which the kernel throttles. If only one of the two can be read, it is returned along with the error.
+// and the throttling threshold, memory.high. If only one of the two can be read, CgroupLimit returns that one along with the
+// error.
 func CgroupLimit() (int64, error) {
 	kills, killErr := killLimit()
 	throttles, throttleErr := throttleLimit(os.DirFS("/"))
@@ -38,8 +39,8 @@ func killLimit() (int64, error) {
 	return int64(limit), nil
 }
 
-// reserve is the part of a cgroup's limit that the runtime does not get. The kernel also charges the cgroup for the program's
-// code, socket buffers, and file pages that are being read or written.
+// reserve is the part of a cgroup's limit that the runtime does not get. It covers what the kernel charges to the cgroup besides
+// the runtime's memory: the program's code, socket buffers, and file pages that are being read or written.
 const reserve = 96 << 20
 
 // RuntimeLimit returns the runtime's share of a cgroup's limit: between three quarters and nine tenths.

@@ -24,7 +24,7 @@ const ManifestPath = "/files"
 const maxManifest = 8 << 20
 
 // Manifest lists every backup and change file that a node has served, one "NAME SIZE" line each. The backup command cannot
-// decrypt its earlier files, so it checks them against this list.
+// decrypt the files that it stored earlier, so it checks their names and sizes against this list.
 //
 // The manifest is stored in the node's data directory, and is rolled back with the data. So a file that is missing from the
 // manifest may contain writes that the node has lost.
