@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// emigrant is a fixture for moving a passport between countries whose registries can be restored from backups. The passport is
-// created in xa, with the rotation keys "safe" and "phone". Each country is backed up right after that.
+// emigrant is a fixture for moving a passport between countries whose registries can be restored from backups. It creates the
+// passport in xa, with the rotation keys "safe" and "phone", and then backs up each country.
 type emigrant struct {
 	*person
 	id        string
@@ -42,7 +42,7 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 		e.runLine("cluster init --dir ./%s --country %[1]s --log-host %[1]s.example --node n1=%s,%s --recovery-window 10s",
 			country, freeAddress(t), address)
 
-		// Configure no peer address, since the node would listen on a real port for it.
+		// Configure no peer address, or the node would listen on a real port.
 		e.writeFile(country+"/n1/node.yaml", fmt.Sprintf("{country: %s, log-host: %[1]s.example, data: data, policy: policy.jwt, "+
 			"checkpoint-key: checkpoint-key.pem, min-free: 1MiB, http: %q, admin: %q}", country, address, freeAddress(t)))
 		founders += " --country " + e.entry(country)
@@ -142,8 +142,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore brought back. That makes the record's history longer than the lost
-// history, which ended in a move.
+// eraseRestoredRecord erases the record that a restore brought back. The erasure makes the record's history longer than the
+// history lost in the restore, which ended with a move to another country.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

@@ -12,13 +12,13 @@ import (
 )
 
 // fieldValues supplies two test values for each field that cannot hold an arbitrary string or number. The map key is the field's
-// path, such as ".Keys.Use". A field that cannot change has only one value. The entry otherKind leaves a field empty.
+// path, such as ".Keys.Use". A field that cannot change has only one value. To leave a field empty, map it to otherKind.
 type fieldValues map[string][]any
 
 // otherKind is the fieldValues entry for a field that belongs only to the other record kind: passport or organisation.
 var otherKind = []any{}
 
-// filledValue holds a value of T with every field set, and its single-field variants.
+// filledValue holds a T with every field set, and variants of it that each differ in one field.
 type filledValue[T any] struct {
 	value    T
 	variants map[string]T // by field path: a copy of value that differs only in that field

@@ -83,7 +83,7 @@ func (r commandResult) expect(code int, parts ...string) commandResult {
 	return r
 }
 
-// advised finds the first stderr line that starts with label and suggests a dcann command. It returns that command's arguments.
+// advised returns the arguments of a dcann command that stderr suggests. It uses the first such line that starts with label.
 func (r commandResult) advised(label string) []string {
 	r.t.Helper()
 	for line := range strings.Lines(r.stderr) {

@@ -47,8 +47,8 @@ type gateFixture struct {
 	contract  *contract.File
 }
 
-// newGateFixture registers the provider, the shop and Alice, and writes the gate's config file. data is the gate's data
-// directory; if it is empty, a new directory is used.
+// newGateFixture registers the provider, the shop and Alice, and writes the gate's config file. The argument is the gate's data
+// directory, or empty for a new directory.
 func newGateFixture(t *testing.T, data string) *gateFixture {
 	address, accreditation := devNode(t)
 	f := &gateFixture{registry: address, contract: readGateContract(t),
@@ -118,14 +118,15 @@ func (f *gateFixture) log() (all string) {
 	return all
 }
 
-// runGate runs a subcommand of dcann gate, and returns its exit code and all its output.
+// runGate runs a subcommand of "dcann gate", and returns its exit code and all its output.
 func (f *gateFixture) runGate(args ...string) (int, string) {
 	var stdout, stderr strings.Builder
 	code := run(f.t.Context(), append(append([]string{"gate"}, args...), "--config", f.config), nil, &stdout, &stderr, nil)
 	return code, stdout.String() + stderr.String()
 }
 
-// expectGate runs a subcommand of dcann gate, checks its exit code and that its output contains text, and returns the output.
+// expectGate runs a subcommand of "dcann gate", and returns the output. It checks the exit code, and that the output contains the
+// given text.
 func (f *gateFixture) expectGate(code int, text string, args ...string) string {
 	f.t.Helper()
 	got, output := f.runGate(args...)

@@ -12,7 +12,8 @@ import (
 )
 
 // This file has a working command line for each command whose help lists --trust, --timeout or --retry. The tests in
-// program_guard_flags_e2e_test.go run them against another registry's trust file, an unresponsive server and a closed port.
+// program_guard_flags_e2e_test.go run these commands with the wrong registry's trust file, against an unresponsive server, and
+// against a closed port.
 
 // guardLines holds a command line for each command that no actionTable covers. guardFixture defines the variables in these lines.
 // $server stands for any address other than the registry's, and $admin for an admin socket.
@@ -114,8 +115,8 @@ func guardAction(command string) func(*proxyFixture) action {
 
 func listsFlag(c *cobra.Command, flag string) bool { return help.GlobalFlags(c).Lookup(flag) != nil }
 
-// guardedCommands returns the commands to test: those whose help lists --trust, --timeout or --retry, except servers and the
-// commands in unguarded.
+// guardedCommands returns the commands whose help lists --trust, --timeout or --retry. It omits commands that run a server, and
+// those listed in the "unguarded" map.
 func guardedCommands() map[string]*cobra.Command {
 	commands := workingCommands()
 	maps.DeleteFunc(commands, func(name string, c *cobra.Command) bool {

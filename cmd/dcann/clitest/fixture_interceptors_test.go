@@ -30,7 +30,7 @@ func badGatewayAt(method, route string) interceptor {
 	}
 }
 
-// dropRequest loses a write before it reaches the registry.
+// dropRequest aborts a write request before it reaches the registry.
 func dropRequest(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
 
 // dropResponse lets a write reach the registry, but drops the response.
@@ -50,7 +50,7 @@ func dropEachResponseOnce() interceptor {
 		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
 			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
 
-		// Two requests to the same path count as different steps if only one has a large body.
+		// A request with a large body and one with a small body count as different steps, even if they have the same path.
 		step := r.Method + r.URL.Path
 		if r.ContentLength > 100 {
 			step += " with a disclosure"
@@ -86,7 +86,8 @@ func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body
 	_, _ = w.Write(body)
 }
 
-// isDisclosure reports whether r sends a strand's disclosure to a gate. It goes by size: the tests' file uploads are smaller.
+// isDisclosure reports whether r sends a strand's disclosure to a gate. It decides by the body's size, since the tests' file
+// uploads are smaller than a disclosure.
 func isDisclosure(r *http.Request) bool {
 	return r.Method == http.MethodPut && r.ContentLength > 250
 }

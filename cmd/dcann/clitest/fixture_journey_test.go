@@ -44,14 +44,14 @@ type journey struct {
 	readers   []string        // the wallet directories of users who resolve the passport
 	unable    map[string]bool // countries that the passport cannot move to any more
 
-	// unsaved holds each country's first change since its last backup. A restore would lose that change.
+	// unsaved holds, for each country, the first change made since its last backup. A restore would lose that change.
 	unsaved map[string]unsavedChange
 }
 
 type unsavedChange struct {
 	stay      int // index in journey.route
 	isArrival bool
-	isClosing bool // the backup has the transfer, but not its closing
+	isClosing bool // the backup was taken mid-move, before the old country closed the passport
 }
 
 func newJourney(t *testing.T) *journey {
@@ -81,8 +81,8 @@ func (j *journey) change(random *rand.Rand) {
 	}
 }
 
-// chooseRestore picks a random country to restore, except those for which isBeyondRepair is true. It prefers a country that would
-// lose a change.
+// chooseRestore picks a random country to restore, skipping those for which isBeyondRepair is true. It prefers a country in which
+// the restore would lose a change.
 func (j *journey) chooseRestore(random *rand.Rand) (country string, ok bool) {
 	var candidates []string
 	for _, c := range j.countries {
@@ -138,9 +138,10 @@ func (j *journey) changeKey() {
 	j.addReader()
 }
 
-// isBeyondRepair reports whether restoring country would lose a change that the holder cannot repair. There are two such changes:
-//   - the passport's arrival from another country, if the passport has since returned to that other country;
-//   - the passport's closing in the restored country, if the passport has since returned there.
+// isBeyondRepair reports whether restoring a country would lose a change that the holder cannot repair. That happens if the
+// restore:
+//   - loses the passport's arrival from country A, and the passport has since returned to A; or
+//   - loses the passport's closing, and the passport has since returned to the restored country.
 func (j *journey) isBeyondRepair(country string) bool {
 	lost := j.unsaved[country]
 	if lost.isClosing {
@@ -159,7 +160,7 @@ func (j *journey) restoreAndRepair(country string) {
 	}
 	switch {
 	case !hasLost:
-	case lost.isClosing: // the country closes the transfer again by itself
+	case lost.isClosing: // the restored registry closes the passport again by itself
 		j.unable[country] = true
 	case country == j.home(): // the history resumes from the backup, without the later moves
 		j.do(country, "repair --key ./safe")

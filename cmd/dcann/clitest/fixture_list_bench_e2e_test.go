@@ -31,7 +31,7 @@ type listBench struct {
 	cpu          time.Duration // CPU time of the last command
 }
 
-// newListBench starts a node that applies its rate limits to loopback too, except the limit on new records.
+// newListBench starts a node that rate-limits even loopback clients. Only the limit on new records is off.
 func newListBench(b *testing.B) *listBench {
 	l := &listBench{B: b, dir: b.TempDir()}
 	var accreditation string
@@ -78,7 +78,7 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 			}
 			l.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 			return stdout.String(), time.Since(began), peak
-		case <-tick: // the peak that Wait returns would include the memory of this process
+		case <-tick: // poll the peak memory: Wait's figure would include the test process's memory
 			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))
 			_, rest, _ := strings.Cut(string(status), "VmHWM:")
 			var kib float64

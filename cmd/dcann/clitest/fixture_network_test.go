@@ -178,8 +178,8 @@ func newStream() *stream {
 	return s
 }
 
-// change calls do with the lock held, and wakes all waiters. It always returns nil, so that net.Conn methods can return its
-// result.
+// change runs a function with the lock held, and wakes all waiters. It always returns nil, so that net.Conn methods can return
+// its result.
 func (s *stream) change(do func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -188,7 +188,8 @@ func (s *stream) change(do func()) error {
 	return nil
 }
 
-// await blocks until ready returns true, the given end is closed, or its deadline passes. The caller must hold s.mu.
+// await blocks until ready() is true, the given end of the stream is closed, or that end's deadline passes. The caller must hold
+// s.mu.
 func (s *stream) await(at *streamEnd, ready func() bool) error {
 	for {
 		switch left := time.Until(at.deadline); {
@@ -231,7 +232,7 @@ func (c *memoryConn) Write(p []byte) (int, error) {
 	if err := s.await(&s.writer, func() bool { return s.buffer.Len() < streamBytes || s.reader.closed }); err != nil {
 		return 0, err
 	}
-	if s.reader.closed && s.buffer.Len() >= streamBytes { // as with TCP, the first writes succeed
+	if s.reader.closed && s.buffer.Len() >= streamBytes { // as with TCP, writes fail only once the buffer is full
 		return 0, &net.OpError{Op: "write", Net: "tcp", Err: syscall.EPIPE}
 	}
 	return s.buffer.Write(p)

@@ -105,8 +105,8 @@ func startClerkPage(t testing.TB, registry, dir, address string, flags ...string
 	return link, stop
 }
 
-// browse gets a page, or posts form to it if form is not nil. It checks the status and that the body contains want. header
-// alternates names and values.
+// browse sends a GET request, or a POST if form is not nil. It checks the status, and that the body contains want. The header
+// arguments alternate between names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))

@@ -14,7 +14,7 @@ type writer struct {
 	setup          string // semicolon-separated command lines that prepare $dir
 	initialContent string // the variable that holds the initial content of $out
 	server         string // where faults are injected: gate, registry or operator
-	replaces       bool   // may replace a file with a complete one; if false, no existing file may change
+	replaces       bool   // the command may replace a file with a complete new one; if false, no existing file may change
 	check          string // a command line that succeeds only if $out is complete
 	exact          bool   // a complete file has the same bytes in every run
 	optional       bool   // the command only warns if it cannot write the file

@@ -38,7 +38,7 @@ var (
 	shortened = faultproxy.Fault{Name: "shortened"} // Content-Length matches the truncated body
 )
 
-// newWriterFixture starts the servers. dir becomes $dir.
+// newWriterFixture starts the servers, and sets the variable $dir to the given directory.
 func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	f := &writerFixture{
 		deployment: newDeployment(t),
@@ -70,8 +70,8 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	}
 	alice.env = []string{"DCANN_REGISTRY=http://" + f.proxy("registry", "tcp", strings.TrimPrefix(f.address, "http://"))}
 
-	// Create the records that the writers act on: a pending $applicant, $bob with a public strand, and the passport $gone,
-	// which the operation $ending has deactivated.
+	// Create the records that the writers act on. $applicant is pending, and $bob has a public strand. $gone is a deactivated
+	// passport, and $ending is the operation that deactivated it.
 	f.mustRun("key new --out $key; key new --out $otherKey")
 	f.vars["applicant"] = f.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
 		"--endpoint https://applicant.example/")

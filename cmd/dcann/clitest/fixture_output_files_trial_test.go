@@ -57,12 +57,12 @@ type writerTrial struct {
 	requests    []string
 }
 
-// newTrial runs a writer once without faults. If the writer must never replace a file, newTrial runs it again on top of its own
-// output to check that.
+// newTrial runs a writer once without faults. If the writer must never replace a file, newTrial checks that by running the writer
+// again over its own output.
 func (f *writerFixture) newTrial(row writer) *writerTrial {
 	tr := &writerTrial{writerFixture: f, row: row}
 	tr.prepare()
-	time.Sleep(time.Second) // so that a file with a timestamp changes
+	time.Sleep(time.Second) // so that any timestamp in the output differs
 
 	f.proxies[row.server].Clear()
 	shared := filepath.Join(f.vars["dir"], ".new") // the temporary name of durable.WriteFile, which is safe only under a lock
@@ -112,7 +112,7 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver, the holder whose passport "dcann passport close" closes. If the command has deleted that holder's
+// replaceLeaver resets $leaver, the holder on whom "dcann passport close" is tested. If the command has deleted that holder's
 // files, the next run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
@@ -126,7 +126,8 @@ func (tr *writerTrial) replaceLeaver() {
 	}
 }
 
-// withFault runs the writer, and injects fault into the request at index. It reports whether the writer sent that request.
+// withFault runs the writer, and injects a fault into the request with the given index. It reports whether the writer sent that
+// request.
 func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	proxy := tr.proxies[tr.row.server]
 	tr.run(fmt.Sprintf("%q at request %d, %s", fault.Name, index, tr.requests[index]), tr.start, func() func() {
@@ -136,7 +137,8 @@ func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	return hit
 }
 
-// run resets $dir to old, runs the writer, and checks the resulting files. begin turns the fault on, and end turns it off.
+// run resets $dir to the given files, runs the writer, and checks the resulting files. The begin function turns the fault on, and
+// returns a function that turns it off.
 func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
 	tr.writeTree(old)
 	end := begin()

@@ -74,7 +74,7 @@ func stoppableDevNode(t testing.TB, change ...func(*node.Config)) (address, accr
 	return n.URL(), filepath.Join(data, node.AccreditationKeyFile), stop
 }
 
-// awaitFirstCheckpoint waits until a new registry has published its log. A node is ready before that.
+// awaitFirstCheckpoint waits until a new registry has published its log. That happens some time after the node reports ready.
 func awaitFirstCheckpoint(t testing.TB, address string) {
 	t.Helper()
 	c, err := client.New(address, client.Options{})
@@ -151,7 +151,7 @@ func (p *person) run(ctx context.Context, args ...string) (code int, stdout, std
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 
-// typeAtTerminal runs a command at a terminal, where the user types the lines of answer.
+// typeAtTerminal runs a command in a terminal, and types the given lines as the user's input.
 func (p *person) typeAtTerminal(answer string, args ...string) commandResult {
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err == nil {
@@ -181,7 +181,7 @@ func (p *person) mustRun(args ...string) string {
 	return stdout
 }
 
-// interceptPosts sends the person's POST requests to the registry through handle. nil restores normal service.
+// interceptPosts routes the person's POST requests to the registry through the given interceptor. nil restores normal service.
 func (p *person) interceptPosts(handle interceptor) {
 	if handle == nil {
 		p.postInterceptor.Store(nil)

@@ -33,7 +33,8 @@ func startNode(t *testing.T, data string, flags ...string) *nodeProcess {
 	return startNodeWith(t, []string{"dcann"}, data, flags...)
 }
 
-// startNodeWith starts a node through launcher, a command that must run dcann with the arguments appended to it.
+// startNodeWith starts a node through a launcher command. The node's arguments are appended to the launcher, which must pass them
+// to dcann.
 func startNodeWith(t *testing.T, launcher []string, data string, flags ...string) *nodeProcess {
 	t.Helper()
 	p := &nodeProcess{t: t}

@@ -26,7 +26,7 @@ func (a action) verifiedBy(holds func() bool) action {
 	return a.verifiedByOutput(func(_, _ string) bool { return holds() })
 }
 
-// verifiedByOutput is verifiedBy for a check that needs the command's output.
+// verifiedByOutput is like verifiedBy, but passes the command's output to the check.
 func (a action) verifiedByOutput(holds func(stdout, stderr string) bool) action {
 	a.tookEffect = holds
 	return a
@@ -77,8 +77,8 @@ func zipHas(path string, texts ...string) bool {
 	return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(all.String(), text) })
 }
 
-// holderActions has the holder's commands. A key is a command, or "command, variant". Each customer starts with "shoes" in
-// purchases/2026.json at the vault f.first.
+// holderActions holds the actions for the holder's commands. Each map key is a command, or "command, variant". Each customer
+// starts with "shoes" in purchases/2026.json at the vault f.first.
 var holderActions = actionTable{
 	"grant list": readGrantsAction("grant", "list"),
 	"grant show": readGrantsAction("grant", "show", "Corner Shop"),

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The two actions in this file (see program_proxy_faults_test.go) take effect at the registry, so they must succeed despite any
-// fault at a gate. Their output must then warn about the steps that the gate has not confirmed.
+// The two actions in this file take effect at the registry, so they must succeed despite any fault at a gate. Their output must
+// then warn about the steps that the gate has not confirmed. program_proxy_faults_test.go runs them.
 
-// removeStrandAction prepares "dcann strand remove". The command must remove the strand, and the strand's grant must end no later
-// than the next command.
+// removeStrandAction prepares "dcann strand remove". The command must remove the strand. The strand's grant must be revoked
+// either by this command or by the next one.
 func removeStrandAction(f *proxyFixture) action {
 	c := f.newCustomer()
 	name, _ := c.grantToShop()

@@ -73,7 +73,7 @@ func newProxyFixture(t *testing.T, front frontend) *proxyFixture {
 	return f
 }
 
-// gateWithUpstream returns a third gate, whose upstream is f.storage. It starts both on first use.
+// gateWithUpstream returns a third gate, whose upstream is f.storage. It starts the gate and the upstream on first use.
 func (f *proxyFixture) gateWithUpstream() *proxiedGate {
 	if f.third == nil {
 		f.storage = newStorage(f.t)
@@ -136,7 +136,7 @@ func (f *proxyFixture) tempFile(text string) string {
 	return path
 }
 
-// adminArgs returns the arguments of a dcann gate subcommand that uses this gate's admin socket.
+// adminArgs returns the arguments of a "dcann gate" subcommand that uses this gate's admin socket.
 func (g *proxiedGate) adminArgs(args ...string) []string {
 	return slices.Concat([]string{"gate"}, args, []string{"--admin", g.admin})
 }
@@ -204,7 +204,7 @@ func (f *proxyFixture) telecom() string {
 
 	address := freeAddress(f.t)
 	login := freeAddress(f.t)
-	if !isVirtual() { // only 127.0.0.1 has a domain name
+	if !isVirtual() { // these servers need a host name, and localhost resolves only to 127.0.0.1
 		address = "127.0.0.1:" + testkit.FreePort(f.t)
 		login = "127.0.0.1:" + testkit.FreePort(f.t)
 	}
@@ -274,8 +274,8 @@ func (f *proxyFixture) newCustomer() *customer {
 	return &customer{person: p, fixture: f, id: id, sessions: map[*proxiedGate]*vault.Session{}}
 }
 
-// anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. It is replaced
-// every 12 calls to keep its lists short.
+// anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. The customer is replaced
+// every 12 calls, so that its lists stay short.
 func (f *proxyFixture) anyCustomer() *customer {
 	if f.uses%12 == 0 {
 		f.sharedCustomer = f.newCustomer()

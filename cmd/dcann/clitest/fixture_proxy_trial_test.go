@@ -21,8 +21,8 @@ type action struct {
 	// tookEffect queries the gate, and reports whether the action is done. It is nil for a read-only command, which must instead
 	// print the same output as without a fault.
 	tookEffect func(stdout, stderr string) bool
-	// alreadyDoneText is part of the error that a retry prints if the first attempt took effect. If it is empty, a retry must
-	// succeed.
+	// alreadyDoneText is part of the error that a retry prints if the first attempt took effect. If this field is empty, a retry
+	// must succeed.
 	alreadyDoneText string
 	needsNoGate     bool      // the command must succeed despite any fault
 	retriesLong     bool      // the command retries for minutes, so faults are injected only once
@@ -52,7 +52,8 @@ func (tr *actionTrial) reset(prepare func(*proxyFixture) action) {
 	}
 }
 
-// done reports whether the action has taken effect. A read must print the same as without a fault.
+// done reports whether the action has taken effect. For a read-only action, that means printing the same output as without a
+// fault.
 func (tr *actionTrial) done(got outcome) bool {
 	if tr.tookEffect == nil {
 		return got.stdout == tr.baseline.stdout
@@ -108,7 +109,7 @@ func (o outcome) String() string {
 // A callSite is the call stack that sent a request. It identifies the same request in a retry, which may skip earlier requests.
 type callSite [64]uintptr
 
-// try runs an action once, with rule set on the proxy.
+// try runs an action once, with the given fault rule set on the proxy.
 func (f *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return f.tryAt(a, rule, nil) }
 
 // tryAt is like try. If a call site is given, rule applies only to the requests from that site.

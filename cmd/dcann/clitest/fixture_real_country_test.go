@@ -24,7 +24,7 @@ type configuredServer struct {
 	country               *realCountry
 	words                 string // the subcommand that runs it
 	config, data, backups string
-	needsOthers           bool              // it never becomes ready in these tests, for lack of an accreditation or an identity provider
+	needsOthers           bool              // it never becomes ready, since the tests give it no accreditation or identity provider
 	running               backgroundCommand // nil while it is stopped
 }
 
@@ -57,7 +57,8 @@ func (c *realCountry) configure(name, words string, settings ...string) *configu
 	return s
 }
 
-// server writes the config file for the named kind of server, and registers its organisation if it needs one.
+// server writes the config file for the named kind of server. If the server belongs to an organisation, it also registers that
+// organisation.
 func (c *realCountry) server(name string) *configuredServer {
 	listens := "http: " + freeAddress(c.t)
 	ofOrganisation := func(setting, id string, settings ...string) *configuredServer {

@@ -16,7 +16,7 @@ import (
 
 var updateReference = flag.Bool("update-reference", false, "write the generated files anew instead of comparing them")
 
-// documentedCommands returns the commands that have their own help page, each before its subcommands.
+// documentedCommands returns the commands that have their own help page. Each command comes before its subcommands.
 func documentedCommands() (list []*cobra.Command) {
 	var add func(c *cobra.Command)
 	add = func(c *cobra.Command) {

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// withSnapshots restarts a gate on an empty database. snapshot copies the database, and restore rolls the gate back to
-// that copy.
+// withSnapshots restarts a gate on an empty database, and returns two functions. The first copies the database, and the second
+// rolls the gate back to that copy.
 func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	file := filepath.Join(d.t.TempDir(), "rows")
 	startOn := func(path string) {
@@ -30,7 +30,7 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	startOn(file)
 
 	snapshot = func() {
-		time.Sleep(time.Microsecond) // virtual time passes only when no transaction runs
+		time.Sleep(time.Microsecond) // wait for running transactions: virtual time advances only once they end
 		rows, err := os.ReadFile(file)
 		d.check(errors.Join(err, os.WriteFile(file+".snapshot", rows, 0o600)))
 	}
@@ -39,9 +39,9 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	return snapshot, restore
 }
 
-// expectExport exports the vault to copy.zip, and checks the exit code. want is the expected content of purchases/2026.json in
-// copy.zip. The remaining arguments give that file's expected content in each extra archive that the command must write.
-// expectExport then removes the extra archives.
+// expectExport exports the vault to copy.zip, and checks the exit code. It checks that purchases/2026.json has the content want
+// in copy.zip. The command must also write one extra archive for each remaining argument, with that argument as the file's
+// content. expectExport then removes the extra archives.
 func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
 	const entry = "purchases/2026.json"
@@ -64,8 +64,8 @@ func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	time.Sleep(time.Second)
 }
 
-// checkUndeleteAfterRollback moves a strand, rolls the new vault back to just before the move's nth write there, and expects
-// "vault undelete" to recover all files. It returns false if the move has fewer writes.
+// checkUndeleteAfterRollback moves a strand, and rolls the new vault back to just before it received the move's nth write. It
+// then expects "dcann vault undelete" to recover all files. It returns false if the move makes fewer than n writes.
 func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 	d := newTwoDevices(t)
 	snapshot, restore := d.withSnapshots(d.newVault)

@@ -34,7 +34,8 @@ var scriptEnv = map[string]string{
 	"DCANN_REGISTRY":   "http://127.0.0.1:1", // a closed port; each script sets its own registry
 }
 
-// An executor runs a program for a script. Calling show copies the program's output to the script's stdout and stderr.
+// An executor runs a program for a script. The function that it returns copies the program's output to the script's stdout and
+// stderr.
 type executor func(ts *testscript.TestScript, args []string) (code int, show func())
 
 // scriptParams gives every script these commands:
@@ -203,7 +204,7 @@ func scriptAbsent(ts *testscript.TestScript, neg bool, args []string) {
 		if bytes.Contains(content, []byte(args[1])) {
 			found = append(found, path)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // a running node has removed it
+		if errors.Is(err, fs.ErrNotExist) { // a running node has removed the file meanwhile
 			return nil
 		}
 		return err

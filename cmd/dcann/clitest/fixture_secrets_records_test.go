@@ -60,8 +60,8 @@ func leakDeviceKeys(t *testing.T) leak {
 	granted := d.approve(phone)
 	d.expectShopReads(granted, "shoes")
 
-	// The wallet would detect the recovery before it contacts the gate. Capture its request and replay that, to test the gate's
-	// check.
+	// The stolen wallet would detect the recovery and never contact the gate. To test the gate's own check, capture a request now
+	// and replay it later.
 	var read *http.Request
 	v.intercept(func(w http.ResponseWriter, r *http.Request, gate http.Handler) {
 		if strings.HasSuffix(r.URL.Path, "/2026.json") {

@@ -54,8 +54,8 @@ func (o *soleOperator) saveProof(name string) {
 	o.writeFile(name+".trust.txt", textOf(o.file("trust.txt")))
 }
 
-// leakOfSigner builds the test case for a leaked checkpoint key or witness key. After the remedy, a proof saved earlier must
-// still verify with the trust file that was saved with it.
+// leakOfSigner builds the test case for a leaked checkpoint key or witness key. After the key is replaced, an earlier proof must
+// still verify against the trust file that was saved with that proof.
 func (o *soleOperator) leakOfSigner(kind string, remedy func()) leak {
 	o.saveProof("old")
 	return leak{
@@ -157,7 +157,7 @@ func leakAdminToken(t *testing.T) leak {
 	}
 }
 
-// leakNodeKey starts only the peer transport and no full nodes, because that is where certificates are checked.
+// leakNodeKey starts only the peer transport, which is what checks certificates, instead of full nodes.
 func leakNodeKey(t *testing.T) leak {
 	p := newPerson(t, "http://127.0.0.1:1")
 	p.runLine("cluster init --dir ./D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 " +
@@ -188,7 +188,7 @@ func leakNodeKey(t *testing.T) leak {
 	}
 	return leak{
 		useOld: func() error {
-			p.writeFile("ca.pem", oldAuthority+textOf(p.file("D/n1/ca.pem"))) // trust both CAs, so that only n1 can reject
+			p.writeFile("ca.pem", oldAuthority+textOf(p.file("D/n1/ca.pem"))) // the thief trusts both CAs, so any rejection comes from n1
 			return connect("")
 		},
 		remedy: func() {
@@ -218,7 +218,8 @@ func newThreeMembers(t *testing.T) *threeMembers {
 	return &threeMembers{person: p}
 }
 
-// decide proposes change, signs it with Anna's key and memberKey, publishes it, and then verifies the zone as a client.
+// decide proposes a change to the root zone, signs it with Anna's key and memberKey, and publishes it. It then verifies the zone
+// as a client.
 func (b *threeMembers) decide(change, memberKey, onlineKey string) error {
 	b.proposals++
 	proposal := fmt.Sprintf("./%d.json", b.proposals)
@@ -250,7 +251,7 @@ func leakOnlineKey(t *testing.T) leak {
 	oldTimestamp := textOf(b.file("zone/timestamp.json"))
 
 	return leak{
-		useOld: func() error { // a mirror serves a new client a timestamp signed with the old key
+		useOld: func() error { // a mirror gives a new client a timestamp that is signed with the old key
 			client := newPerson(t, "http://127.0.0.1:1")
 			rogue.Must(0, os.CopyFS(client.file("mirror"), os.DirFS(b.file("zone"))))
 			client.writeFile("mirror/timestamp.json", oldTimestamp)

@@ -31,8 +31,8 @@ import (
 type serverCase struct {
 	name, command string
 	settings      string // YAML; paths are relative to a subdirectory of the fixture's directory
-	alias         string // the alias of its listen address setting
-	ignoredEnv    string // environment variables that it must ignore, without the DCANN_ prefix
+	alias         string // the alternative name of the server's listen address setting
+	ignoredEnv    string // environment variables that the server must ignore, without the DCANN_ prefix
 	probePrefix   string // the path prefix of /livez and /readyz
 	organisation  string // the identifier of the organisation that runs it, if any
 	detectedAs    string // the kind that "dcann config check" reports, if the settings also fit another server
@@ -149,7 +149,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 
 	// The server survives SIGHUP, and serves a renewed certificate (serial number 2).
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
-	p.Signal(syscall.SIGHUP) // the next await fails if the signal kills it
+	p.Signal(syscall.SIGHUP) // if the signal kills the server, the next check fails
 	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
@@ -161,7 +161,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 		writeText(t, damaged, "x")
 		private := `^503 not ready: .*`
 		public := `^503 not ready\n$`
-		if s.name == "gate" { // holders can still revoke
+		if s.name == "gate" { // a gate stays ready, so that holders can still revoke grants
 			private = `^200 ok\nwarning: .*`
 			public = `^200 ok\n$`
 		}

@@ -43,8 +43,8 @@ func (d *twoDevices) moveArgs() []string {
 	return []string{"strand", "move", "purchases", "--to", d.newVault.id, "--yes"}
 }
 
-// interruptAfterDeposit runs a move or renewal, and makes it fail after it has deposited the successor grant but before it has
-// ended the old grant.
+// interruptAfterDeposit runs a move or renewal, and makes it fail between depositing the successor grant and ending the old
+// grant.
 func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == http.MethodDelete {
@@ -57,8 +57,8 @@ func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(nil) // back to normal service
 }
 
-// afterStrandsAreRead sets up a race: the phone runs args after the laptop's next command has read the strands, but before that
-// command signs its operation.
+// afterStrandsAreRead sets up a race with the laptop's next command. The phone runs args after the laptop has read the strands,
+// but before the laptop signs its operation.
 func (d *twoDevices) afterStrandsAreRead(args ...string) {
 	d.laptop.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		answer := httptest.NewRecorder()

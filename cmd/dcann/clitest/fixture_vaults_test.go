@@ -35,8 +35,8 @@ func (d *deployment) restartEmpty(v *testVault, configure func(*gate.Config)) {
 	d.start(v)
 }
 
-// useBlobDirectory restarts the gate with its files in a directory on disk, and returns the directory, so that a test can damage
-// them.
+// useBlobDirectory restarts the gate with its files in a directory on disk. It returns the directory, so that a test can damage
+// the files.
 func (d *deployment) useBlobDirectory(v *testVault) string {
 	root := d.t.TempDir()
 	blobs, err := dir.Open(root)
@@ -64,7 +64,7 @@ func (d *deployment) useUpstream(v *testVault, handle interceptor) string {
 }
 
 // beforeRequest runs a callback once, just before the gate handles the first matching request. A request matches if it has the
-// given method, and its path contains the given segments in full.
+// given method, and its path contains the given string as whole path segments.
 func (v *testVault) beforeRequest(method, segments string, do func()) {
 	var once sync.Once
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {

@@ -28,8 +28,8 @@ type steadyClocks struct{ clock.Machine }
 
 func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// virtualStart is the time at which virtual time begins. It is far from any day or month boundary, and in the past, so that no
-// real file looks old.
+// virtualStart is the time at which virtual time begins. It is far from any day or month boundary. It is also in the past, so
+// that files with real modification times never look old.
 var virtualStart = time.Date(2026, 6, 10, 12, 0, 0, 0, time.UTC)
 
 // inVirtualTime runs a parallel test in a synctest bubble, on the in-memory network.
@@ -38,7 +38,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	inBubble(t, test)
 }
 
-// inBubble is inVirtualTime without t.Parallel.
+// inBubble is like inVirtualTime, but does not call t.Parallel.
 func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(virtualStart))
@@ -47,7 +47,7 @@ func inBubble(t *testing.T, test func(*testing.T)) {
 	})
 }
 
-// isVirtual reports whether the caller runs in a synctest bubble. It relies on time.Now having no monotonic reading there.
+// isVirtual reports whether the caller runs in a synctest bubble. Inside a bubble, time.Now has no monotonic clock reading.
 func isVirtual() bool { return !strings.Contains(time.Now().String(), " m=") }
 
 // freeAddress returns an address that nobody listens on.
@@ -105,7 +105,7 @@ func startCommand(t testing.TB, env []string, args ...string) backgroundCommand 
 	}
 
 	env = append(slices.Clip(env), "GOGC=400") // stops a server from allocating a GC ballast in the test process
-	env = append(env, "GOMAXPROCS=2")          // any value stops a node from changing the test process's GOMAXPROCS
+	env = append(env, "GOMAXPROCS=2")          // if this is set, a node leaves the test process's GOMAXPROCS alone
 
 	ctx, interrupt := context.WithCancel(context.Background())
 	g := &inProcessCommand{interrupt: interrupt, done: make(chan struct{})}

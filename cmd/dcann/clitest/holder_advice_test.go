@@ -78,7 +78,7 @@ func TestAddingVaultFailsIfProviderHasNoGate(t *testing.T) {
 	})
 }
 
-// If "wallet init" fails after it has created the passport, it must say that the recovery sheet is still missing.
+// If "dcann wallet init" fails after it has created the passport, it must say that the recovery sheet is still missing.
 func TestFailedWalletInitWarnsThatSheetIsMissing(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

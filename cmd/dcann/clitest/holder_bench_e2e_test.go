@@ -117,8 +117,8 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	return grants
 }
 
-// BenchmarkManyGrants moves and revokes b.N grants (use -benchtime 1000x), and also a tenth as many. It reports the ratio of the
-// wallet's CPU time in the two runs, which should be at most 12.
+// BenchmarkManyGrants moves and revokes b.N grants (use -benchtime 1000x), and does the same with b.N/10 grants. It reports the
+// ratio of the wallet's CPU time in the two runs, which should be at most 12.
 func BenchmarkManyGrants(b *testing.B) {
 	h := newHolderBench(b)
 	next, _ := h.gate("two")
@@ -169,7 +169,8 @@ func BenchmarkGrantList(b *testing.B) {
 }
 
 // BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline is "rclone copy" against "rclone
-// serve webdav". The upload's baseline adds one fsync per file, because rclone does none. Both ratios should be at most 1.
+// serve webdav", plus one fsync per uploaded file, because rclone does none. Neither direction should be slower than its
+// baseline.
 func BenchmarkFolder(b *testing.B) {
 	testkit.ToolPath(b, "rclone")
 	h := newHolderBench(b)

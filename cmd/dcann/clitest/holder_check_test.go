@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A proof bundle stays valid for five minutes. A registry that replays an old one must not be able to hide an operation
-// that the wallet has made or seen since.
+// A proof bundle stays valid for five minutes. Suppose that the wallet has made or seen a newer operation in that time. A
+// registry must not be able to hide that operation by replaying the old bundle.
 func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

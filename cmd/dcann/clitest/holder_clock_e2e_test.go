@@ -45,8 +45,8 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	}
 }
 
-// tryWithClock runs an action with a clock that is off by offset. A small offset must not matter. With a large one, the command
-// may fail with a message that contains the given words, but must still send its revocations.
+// tryWithClock runs an action with a clock that is wrong by the given offset. A small offset must not matter. With a large one,
+// the command may fail with a message that contains the given words, but must still send its revocations.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 
@@ -59,7 +59,7 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	got := f.try(a, faultproxy.Rule{})
 	a.user.clockOffset = 0
 
-	if command == "sign" { // sign works offline, so it cannot measure the offset
+	if command == "sign" { // "dcann sign" works offline, so it cannot measure the offset
 		words = "this machine's clock says"
 	}
 	worked := got.code == program.ExitOK && trial.done(got)

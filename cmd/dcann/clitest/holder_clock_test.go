@@ -29,7 +29,7 @@ func TestLargeClockOffsetBlocksSignInButNotRevocation(t *testing.T) {
 			p.clockOffset = 0
 			g := d.approve(p)
 
-			// Remove the cached proof of the vault. The wallet may save a new one only if its clock is nearly right.
+			// Remove the cached proof of the vault. The wallet must not save a new proof unless its clock is nearly right.
 			d.check(os.Remove(p.proofPath(v.id)))
 
 			p.clockOffset = clock.offset
@@ -75,7 +75,7 @@ func TestRevocationWithWrongClockNeedsGateConfirmation(t *testing.T) {
 	})
 }
 
-// An offline revocation must also queue grants that only seem expired because the clock is fast.
+// A fast clock makes a live grant seem expired. An offline revocation must queue that grant too.
 func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -149,7 +149,7 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 			t.Error("a proxy's wrong Date has spoilt the sign-in")
 		}
 
-		// Both registries record a proof now, and replay it when it is too old.
+		// Both proxies record a proof now, and replay it once it is stale.
 		lagging := d.replayingRegistry(0)
 		backdating := d.replayingRegistry(age)
 		for _, address := range []string{lagging, backdating} {

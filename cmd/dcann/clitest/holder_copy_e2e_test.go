@@ -22,8 +22,8 @@ import (
 // the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all grants, in
 // alphabetical order.
 
-// The laptop transfers a grant from an export, unaware that the phone has revoked it. It must end the successor once the
-// old vault is reachable again.
+// The laptop transfers a grant from an export, unaware that the phone has revoked the grant. Once the old vault is reachable
+// again, the laptop must end the grant's successor.
 func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -33,7 +33,7 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
 
-		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // the advice for an unreachable vault
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // as the error for an unreachable vault advises
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 
@@ -63,12 +63,12 @@ func TestRevokeAfterMoveFromCopy(t *testing.T) {
 	})
 }
 
-// After a move away and back, only the grant that was transferred and never revoked may be live.
+// A strand moves to a new vault and back. Afterwards, the only live grant must be the one that was transferred and never revoked.
 func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
-		// The move's --grant flag will omit the first grant, and name the other two. One of those two is revoked after the
+		// There are three grants. The move's --grant flag will name only the last two, and one of those is revoked after the
 		// export.
 		unnamed := d.grant
 		kept := d.approve(d.laptop)
@@ -210,7 +210,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 		d.orgAdmin.mustRun("org", "deactivate", "--yes", "--key", d.orgAdmin.file("Old Vault"), d.oldVault.id)
 		d.orgAdmin.mustRun("prove", d.oldVault.id)
 
-		// The holder can still read, delete, revoke and move, but not upload.
+		// The provider is deactivated. The holder can still read, delete, revoke and move, but not upload.
 		d.phone.expectStdout("mine", "vault", "get", "purchases/kept")
 		d.phone.expectExit(program.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.writeFile("new", "secret"))
 		d.phone.mustRun("vault", "rm", "purchases/unwanted")
@@ -240,7 +240,7 @@ func TestCompanyCanUseSuccessorAfterMoveFromExport(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(program.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
 
-		// Move from an export with one damaged file. Repeating the move must print that file's name, and the command that the
+		// Move from an export with one damaged file. A repeated move must print the damaged file's name, and the command that the
 		// shop has to run.
 		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(damaged, "--abandon", "--grant", string(stored.Name))...)
@@ -249,7 +249,8 @@ func TestCompanyCanUseSuccessorAfterMoveFromExport(t *testing.T) {
 			d.laptop.expectExit(program.ExitOK, says, d.moveFromCopyArgs(good)...)
 		}
 
-		// The old vault is down and cannot point to the successor, so the shop has to enter it by hand.
+		// The old vault is down, so it cannot tell the shop about the successor grant. The shop has to enter the successor by
+		// hand.
 		unrelated := d.approve(d.laptop)
 		shop.expectExit(program.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
 		shop.expectExit(program.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)

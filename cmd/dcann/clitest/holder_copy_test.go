@@ -80,7 +80,7 @@ func TestClosingPassportExportsAndDeletesAllFolders(t *testing.T) {
 		path := d.phone.file("last.zip")
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
-		// "passport close" needs --yes (omitted by closeArgs[:4]), and a response from every vault.
+		// "passport close" fails without --yes, which closeArgs[:4] omits. It also fails unless every vault responds.
 		d.phone.expectExit(program.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
@@ -129,7 +129,7 @@ func TestClosingPassportCanAbandonUndeletableFolder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useUpstream(d.newVault, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
-			if !strings.HasSuffix(r.URL.Path, "/absent") { // the gate's test gets 200 for a file that does not exist
+			if !strings.HasSuffix(r.URL.Path, "/absent") { // fail the safety test: respond 200 for a file that does not exist
 				dav.ServeHTTP(w, r)
 			}
 		})

@@ -1,7 +1,7 @@
 package clitest
 
-// These tests cover processes that take days, with the real recovery window. The nodes are stopped while the virtual days pass,
-// because each virtual second of a running node costs CPU time.
+// These tests cover processes that take days, with the real recovery window. The nodes are stopped while virtual time skips
+// ahead, because a running node uses CPU time for each virtual second.
 
 import (
 	"os"

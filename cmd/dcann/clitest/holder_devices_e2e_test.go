@@ -24,7 +24,7 @@ import (
 // lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the shop must
 // get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
-// A move or renewal replaces a grant with a successor. A concurrent revocation of either must end both.
+// A move or renewal replaces a grant with a successor. If either grant is revoked at the same time, both must end.
 func TestConcurrentRevocationAlsoEndsSuccessorGrant(t *testing.T) {
 	t.Parallel()
 	for name, scenario := range map[string]func(*twoDevices){
@@ -107,8 +107,8 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
 		d.phone.expectGrants("live", "live", "replaced", "revoked") // the phone learns of the revocation and the renewal
 
-		// Make the vault list the ended grants as live. Record each grant that the wallet ends again, and whether its request
-		// names a successor.
+		// Make the vault list the ended grants as live. Record each request in which the wallet ends one of them again, and
+		// whether that request names a successor.
 		var mu sync.Mutex
 		var ended []string
 		alive := rewriteResponses(vault.PathHolder, func(list string) string {

@@ -85,7 +85,7 @@ func TestWalletImportRejectsHugeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 
-		// Each case is the first bytes of a sparse 4 GiB file, with the expected error. The second is the header of an encrypted
+		// Each case maps the first bytes of a sparse 4 GiB file to the expected error. The second case imitates an encrypted
 		// export.
 		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "too large (4 GiB)"} {
 			if err := os.Truncate(p.writeFile("huge", start), 4<<30); err != nil {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// expectKey checks that "dcann resolve" lists the wanted key in the record with this id. The argument after names the preceding
-// step, for the failure message.
+// expectKey checks that "dcann resolve" lists the wanted key in the record with this id. The "after" argument describes the
+// preceding step, for the failure message.
 func expectKey(p *person, after, id, want string) {
 	p.t.Helper()
 	if out := p.mustRun("resolve", id); !strings.Contains(out, " "+want) {
@@ -51,7 +51,7 @@ func TestKeyIDIsNotReusedByPassportCommands(t *testing.T) {
 		p.mustRun("passport", "update", "--key", safe, "--grant-key", p.file("3"), id)
 		expectKey(p, "listing a removed key again", id, "grant-3")
 
-		// The user may reuse an id by typing it, but gets a warning.
+		// The user may reuse a key ID by specifying it explicitly, but gets a warning.
 		code, _, output := p.run(t.Context(), "passport", "update", "--yes", "--key", safe, "--grant-key", "grant-2="+p.file("5"), id)
 		if code != 0 || !strings.Contains(output, "grant-2 has named another key") {
 			t.Errorf("a typed id of an undone key: want success with a warning, got exit code %d: %s", code, output)

@@ -47,7 +47,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			})
 		}
 
-		// expectRevealed runs a command that creates a grant, checks that the grant reveals exactly the claims in want, and
+		// expectRevealed runs a command that creates a grant, and checks that the grant reveals exactly the wanted claims. It
 		// returns the grant's identity link.
 		expectRevealed := func(want string, args ...string) *grant.Attestation {
 			t.Helper()
@@ -79,7 +79,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		alice.upload("identity-links/broken.sd-jwt", "no link")
 		alice.expectExit(program.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
 
-		// A grant reveals the required claim, and an optional one only with --show.
+		// A grant always reveals the required claim. It reveals an optional claim only with --show.
 		alice.expectExit(program.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
 		expectRevealed("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
 		alice.mustRun("grant", "revoke", "Bar")

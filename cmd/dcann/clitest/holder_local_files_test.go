@@ -60,7 +60,7 @@ func TestVaultPutRefusesTooLargeFileBeforeReadingIt(t *testing.T) {
 		})
 		p.resultOf("vault put purchases %s", p.writeFile("large", "123456")).expect(program.ExitRefused, "limit is 5 bytes")
 
-		// A file that was stored before the limit was lowered is skipped as unchanged, and not rejected.
+		// A file that was stored before the size limit was lowered is skipped as unchanged, instead of being rejected.
 		p.resultOf("vault put purchases ./folder").expect(program.ExitOK)
 	})
 }
@@ -80,8 +80,8 @@ func TestFolderDownloadDoesNotFollowSymlinks(t *testing.T) {
 			p.upload("purchases/"+name, "theirs")
 		}
 
-		// All three uploaded files would be written through a symlink, so only 2026.json is downloaded. In the map, "" means that
-		// the file must not exist.
+		// The three files uploaded above would be written through a symlink, so they are skipped, and only 2026.json is
+		// downloaded. In the map, "" means that the file must not exist.
 		p.expectExit(program.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
 			if got, _ := os.ReadFile(p.file(name)); string(got) != want {
@@ -166,7 +166,7 @@ func TestUploadThatDropsRecordsRequiresReplaceFlag(t *testing.T) {
 		p.mustRun("vault", "put", "--replace", stored, write("c"))
 		p.expectStdout(strings.TrimSpace(payments("c")), "vault", "get", stored)
 
-		// An upload from stdin gets the same check, and is still stored in full.
+		// An upload from stdin is also refused if it would drop records. Checking for that must not consume any of the input.
 		p.stdin = payments("d")
 		p.expectExit(program.ExitUsage, "--replace", "vault", "put", stored, "-")
 		p.stdin = payments("c", "d")

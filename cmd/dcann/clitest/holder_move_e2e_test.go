@@ -27,8 +27,8 @@ import (
 // the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all grants, in
 // alphabetical order.
 
-// An upload that arrives just before the move deletes the old folder would be lost. The gate must reject it, because the folder
-// is frozen.
+// If an upload arrived just before the move deletes the old folder, it would be lost. The folder is therefore frozen, and the
+// gate must reject the upload.
 func TestLateUploadToOldFolderIsRejectedDuringMove(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		session := d.laptop.session(d, d.oldVault)
@@ -98,7 +98,7 @@ func TestMoveVerifiesCopiesBeforeSwitchingVaultAndDeleting(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
-		// The new vault corrupts what it stores, so the strand must stay at the old one, and stay writable.
+		// The new vault corrupts what it stores, so the strand must stay at the old vault, and remain writable.
 		root := d.useWebDAVUpstream(d.newVault)
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			d.tamperWithFiles(root, "shoes", "sh0es")
@@ -168,8 +168,8 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	})
 }
 
-// The new vault has no versions from before the move. Given an earlier time, "vault undelete --at" therefore restores each file's
-// oldest version.
+// The new vault has no versions from before the move. So if the time passed to "vault undelete --at" is before the move, the
+// command restores each file's oldest version.
 func TestUndeleteRestoresOldestVersionsIfTimePredatesMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -327,7 +327,7 @@ func TestEffectOfStrandMoveEditAndRemovalOnGrants(t *testing.T) {
 			t.Errorf("the edit was not made: %s", strands)
 		}
 
-		p.expectGrants("live", "revoked") // the wallet's sign-in makes the gate see the new record
+		p.expectGrants("live", "revoked") // listing signs in to the gate, which then fetches the new record
 		d.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "renew", "--yes", string(g.name))

@@ -60,7 +60,7 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	}
 }
 
-// After its rollback, the new vault has the folder, but only the files that the move had copied before the snapshot.
+// After its rollback, the new vault still has the folder. The folder holds only the files that were copied before the snapshot.
 func TestUndeleteUsesOldVaultIfNewOneRollsBack(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -81,7 +81,7 @@ func TestUndeleteUsesOldVaultIfNewOneRollsBack(t *testing.T) {
 	})
 }
 
-// An interrupted move leaves the only copy of 2026.json at the new vault. A later move there must keep that file.
+// An interrupted move leaves the only copy of 2026.json at the new vault. A later move to that vault must keep the file.
 func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -144,7 +144,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.useWebDAVUpstream(d.newVault) // this vault keeps no record of a deletion; other vaults keep one for four days
+		d.useWebDAVUpstream(d.newVault) // with an upstream, the gate does not remember deletions (otherwise: four days)
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 
@@ -209,7 +209,7 @@ func TestUndeleteRecoversFilesAfterRollbackAtAnyStep(t *testing.T) {
 	}
 }
 
-// The new vault is rolled back to before it got the file z. Repeating the finished move must copy z again.
+// The new vault is rolled back to a time before it received the file z. Repeating the finished move must copy z again.
 func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -88,8 +88,8 @@ func TestMoveIsRefusedIfEitherGateLacksMoveSupport(t *testing.T) {
 	})
 }
 
-// The upstream lists a file or a directory, but always responds with 404 for it. The move must name it in the error, and skip it
-// with --abandon.
+// The upstream lists a file or a directory, but always responds with 404 for it. The move must fail with an error that names the
+// path. With --abandon, the move skips the path.
 func TestUnreadablePathBlocksMoveUnlessAbandoned(t *testing.T) {
 	for unserved, wantText := range map[string]string{
 		"/2025/":       "cannot list all of purchases/2025/",
@@ -161,7 +161,7 @@ func TestGrantToSuspendedCompanyBlocksStrandMove(t *testing.T) {
 		d.laptop.expectExit(program.ExitRefused, "first end it: dcann grant revoke "+string(d.grant.name), d.moveArgs()...)
 		d.expectFolders(d.newVault, 0)
 
-		// If the company's accreditation is permanently revoked, its grant does not block the move, and ends with it.
+		// If the company's accreditation is permanently revoked, its grant does not block the move. The move ends that grant.
 		d.setStatus(d.shop.ID, "revoked")
 		d.phone.expectExit(program.ExitOK, "it ends with the move", d.moveArgs()...)
 		d.phone.expectGrants("revoked")

@@ -54,7 +54,7 @@ func TestNewSheetInvalidatesOldSheetAndOtherDevices(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
 		kept := d.approve(p)
-		p.runLine("passport check %s", id) // saves a proof, so that the wallet detects the finder's change
+		p.runLine("passport check %s", id) // saves a proof, so that the wallet notices the change by whoever finds the sheet
 		finder := p.secondDevice(d)
 		findersGrant := d.approve(finder)
 
@@ -137,7 +137,8 @@ func TestNewSheetRefusesWrongFilesAndFlags(t *testing.T) {
 	})
 }
 
-// The command is stopped at each of its requests in turn, before and after the registry has handled that request.
+// For each request that the command sends, the test stops the command twice: once before the registry handles the request, and
+// once after.
 func TestNewSheetSurvivesInterruptionAtEachRequest(t *testing.T) {
 	for name, flags := range map[string]string{"seen": "./sheet", "lost": "--lost-sheet"} {
 		t.Run(name, func(t *testing.T) {
@@ -155,8 +156,9 @@ func TestNewSheetSurvivesInterruptionAtEachRequest(t *testing.T) {
 	}
 }
 
-// interruptReplacement interrupts a sheet replacement at the request with the given index, and then repeats the command. If
-// handled is true, the registry processes that request first. It returns false if the command sends fewer requests.
+// interruptReplacement interrupts a sheet replacement at the request with the given index, and then repeats the command. If the
+// "handled" argument is true, the registry processes that request first. The result is false if the command sends too few
+// requests to reach the index.
 func interruptReplacement(t *testing.T, address, flags string, index int, handled bool) bool {
 	p := newPerson(t, address)
 	id := p.runLine("wallet init --sheet ./sheet")
@@ -205,7 +207,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 		t.Errorf("%s, the replacement took %d operations: expected one", when, seq)
 	}
 
-	// The replacement is finished, so --lost-sheet must not accept the same file as the new sheet again.
+	// The replacement is finished, so the new sheet is the current one. --lost-sheet must reject it as the next new sheet.
 	p.resultOf(replace, "--lost-sheet").expect(program.ExitUsage, "current sheet")
 
 	// The wallet has kept the keys that the passport lists.

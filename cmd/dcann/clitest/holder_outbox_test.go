@@ -150,8 +150,8 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 	})
 }
 
-// Setting an organisation's status repeatedly must not block the next status change. If a repeat were timestamped ahead of the
-// clock, the registry would reject the next status as older.
+// Setting the same organisation status repeatedly must not block the next status change. If a repeated status were given a future
+// timestamp, the registry would reject the next one as older.
 func TestRapidStatusChangesAreAllAccepted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -227,7 +227,7 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 	}
 }
 
-// After an interrupt, the same command returns the same passport. Only a third run creates another.
+// After an interrupt, repeating the command returns the passport from the first run. Only a third run creates a new passport.
 func testInterruptedWrite(t *testing.T, p *person) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -409,8 +409,8 @@ func testQuotaRefusal(t *testing.T, p *person) {
 	}
 }
 
-// testNonRegistryResponse checks that a response from a web server that is not a registry does not make the command sign a second
-// write.
+// testNonRegistryResponse sends a write to a web server that is not a registry. That server's response must not make the command
+// sign a second write.
 func testNonRegistryResponse(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	p.interceptPosts(dropResponse)

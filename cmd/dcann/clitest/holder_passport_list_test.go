@@ -106,8 +106,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(h.id+` +deactivated`, "passport", "list")
 }
 
-// A passport's record is filled up to 8 digests with decoys. Adding four strands, each with a new rotation key, must not increase
-// that number.
+// Decoys pad a passport's record to 8 digests. Adding four strands, each with a new rotation key, must not increase that number.
 func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)
@@ -122,7 +121,7 @@ func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 // If the registry withholds a strand from its holder, the wallet must not mistake the strand's digest for a decoy and overwrite
 // it.
 func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
-	for n := range 3 { // a device that does not know the strand uses up decoys first
+	for n := range 3 { // each new strand must replace a decoy, and not the withheld strand's digest
 		h.interceptPosts(withoutStrand(t, "purchases"))
 		h.mustRun(h.onNewDevice(h.addStrandArgs(fmt.Sprint("s", n), "safe")...)...)
 	}

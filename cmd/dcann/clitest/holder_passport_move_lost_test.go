@@ -12,7 +12,7 @@ import (
 func TestMoveIsRepeatableAfterOldCountryIsRestored(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
-		e.do("xa", "update --key ./phone --grant-key ./online") // makes the lost history longer than the repeated one
+		e.do("xa", "update --key ./phone --grant-key ./online") // makes the lost history longer than the one that will replace it
 		e.do("xa", "move --key ./phone --to xb")
 		e.do("xb", replacePhone)
 		e.do("xb", "move --key ./next --to xc")
@@ -50,8 +50,8 @@ func TestMoveIsRepeatableAfterRestoreAndKeyTheft(t *testing.T) {
 		e.expectFound("xb")
 		e.do("xb", "check")
 
-		// A wallet that has seen only the restored history reports the other history as a change by another device, and not as a
-		// registry's fault.
+		// A wallet that has seen only the restored history must attribute the differing history in xb to another device, and not
+		// to a faulty registry.
 		e.expectExit(1, "changed, but not by this wallet", e.in("xb", "check --wallet ./laptop")...)
 		e.do("xb", "check --wallet ./laptop --accept")
 	})
@@ -89,8 +89,8 @@ func TestMoveIsRepeatableAfterBothCountriesAreRestored(t *testing.T) {
 	})
 }
 
-// The recovery sheet must be enough to repeat the move. A holder has nothing else if the keys are in a browser, or on a device
-// that was added after the backup.
+// The recovery sheet must be enough to repeat the move. It may be the holder's only usable key, if the other keys are in a
+// browser or on a device that was added after the backup.
 func TestRecoverySheetCanRepeatMoveLostInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
@@ -121,8 +121,8 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 	})
 }
 
-// The backup contains the transfer but not its closing, so the restored country closes the passport a second time, with a
-// different salt.
+// The backup was taken after the transfer was signed, but before the old country closed the passport. The restored country
+// therefore closes the passport a second time, with a different salt.
 func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
@@ -174,8 +174,8 @@ func TestPassportResolvesAfterLostReturnIsRepaired(t *testing.T) {
 		e.do("xb", "move --key ./next --to xa")
 		e.restore("xa")
 
-		// The key that the holder removed abroad is valid again in the restored record, but an update signed with it must not
-		// pass for a repair.
+		// The key that the holder removed abroad is valid again in the restored record. An update signed with that key must not
+		// be accepted as a repair.
 		e.do("xa", "update --wallet ./stolen --key ./phone --grant-key ./thief")
 		time.Sleep(time.Minute) // let the cached response expire
 		e.expectExit(1, "has lost it in a restore", resolve...)

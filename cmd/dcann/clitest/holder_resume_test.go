@@ -44,7 +44,7 @@ func TestDownloadsResume(t *testing.T) {
 			}
 		}
 
-		// Without a digest, a download resumes only if the file was not written just now.
+		// Without a digest, a download can resume only if the file was last modified more than a second ago.
 		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
 		v.intercept(upstream.serve)
 		p.expectExit(program.ExitUnavailable, "cut off", get...) // the ETag could miss a second write in the same second
@@ -133,7 +133,7 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 				code:           program.ExitUnavailable,
 				message:        "during the download",
 			},
-			// The server repeats the old digest, so only the final check can notice the change.
+			// The server sends the old digest with the new content, so only verifying the whole download can detect the change.
 			{change: replace, edit: hidesChange, ignoresIfRange: true, code: program.ExitRefused, message: "does not match the digest"},
 		} {
 			p.upload("purchases/scan", first)
@@ -154,7 +154,8 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 	})
 }
 
-// A local file that changes during its upload must not replace the stored version. The folder's other files are stored.
+// A local file that changes during its upload must not replace the stored version. The folder's other files must still be
+// uploaded.
 func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -75,7 +75,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		kept := d.approve(p)
 		revoked := d.approve(p)
 
-		// Take a backup. The restore will lose all that follows it.
+		// Take a backup. The restore will lose every later change.
 		var backup bytes.Buffer
 		d.check(v.gate.Load().Backup(t.Context(), &backup, true))
 		p.mustRun("vault", "add", "returns", "--class", purchases)
@@ -108,9 +108,9 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
 		d.expectShopReads(kept, "shoes")
 		d.expectShopReads(later, "shoes")
-		d.expectShopReads(revoked, "revoked") // the wallet saw it paused, and revoked it again
+		d.expectShopReads(revoked, "revoked") // the wallet saw that the grant was only paused, and revoked it again
 
-		// Missing grants can be revoked too. The one whose strand the vault has lost is "dropped".
+		// Missing grants can be revoked too. If the vault has also lost the grant's strand, the grant's status becomes "dropped".
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))
 		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
 		v.intercept(nil) // back to normal service

@@ -58,7 +58,7 @@ func TestRevokingGrantAlsoRevokesItsSuccessors(t *testing.T) {
 	})
 }
 
-// The wallet does not trust a vault that lists a grant as ended without a receipt, and still revokes that grant.
+// A vault lists a grant as ended, but provides no receipt. The wallet must not trust that, and must revoke the grant anyway.
 func TestWalletRequiresReceiptToTreatGrantAsEnded(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -83,8 +83,8 @@ func TestWalletRequiresReceiptToTreatGrantAsEnded(t *testing.T) {
 	})
 }
 
-// A gate that starts before its disk is mounted has no customers, but has all its grants again after the next start. A revocation
-// in between must fail, and be completed later.
+// A gate that starts before its disk is mounted seems to have no customers, but its grants come back at the next start. A
+// revocation in the meantime must fail, and be completed later.
 func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -109,8 +109,8 @@ func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 	})
 }
 
-// An erased customer has no folders, just as at an empty gate. But this gate has revoked the grants itself, so the revocation
-// succeeds.
+// After a gate erases a customer, it has none of the customer's folders, just like a gate without its disk. But this gate has
+// revoked the grants itself, so the holder's revocation succeeds.
 func TestRevocationSucceedsAfterGateErasesCustomer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -18,7 +18,7 @@ import (
 // The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the main
 // export, and then in the extra archive that keeps a conflicting version, if one is expected.
 
-// An export must not overwrite an earlier one that has data which the vault has lost.
+// An export must not overwrite an earlier export if that one contains data that the vault has since lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -36,7 +36,7 @@ func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 		restore()
 		d.expectExport(program.ExitRefused, "boots", "shoes")
 
-		// The holder gives up the unreachable vault, and starts the strand afresh at another.
+		// The holder abandons the unreachable vault, and creates the strand anew at another vault.
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 		d.newVault.intercept(badGateway)
 		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases")
@@ -90,7 +90,7 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 	})
 }
 
-// If a file was edited directly at the upstream, the extra archive holds only that file's old version, and no other files.
+// If a file was edited directly at the upstream, the extra archive holds only that file's old version.
 func TestExportArchivesOnlyFilesReplacedAtUpstream(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -169,8 +169,8 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	})
 }
 
-// At a gate that keeps no old versions, "vault undelete" would destroy the current file, so the holder must delete that file
-// first.
+// If a gate keeps no old versions, "vault undelete" would destroy the current file by overwriting it. The command therefore
+// requires the holder to delete that file first.
 func TestUndeleteNeverOverwritesIfGateHasNoTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -22,8 +22,8 @@ func (d *deployment) backdate(root string) {
 	}
 }
 
-// A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. Whenever that may have
-// happened, an export must save the version that it replaces in an extra archive.
+// A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. If that may have happened, an export
+// must not discard the previously exported version of a file, but save it in an extra archive.
 func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -39,7 +39,7 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.expectExport(program.ExitOK, "shoes", "boots")
 		d.expectExport(program.ExitOK, "shoes")
 
-		// The restored version is also archived when an upload replaces it.
+		// If an upload replaces the restored version, that version is archived too.
 		d.phone.upload("purchases/2026.json", "clogs")
 		d.expectExport(program.ExitOK, "clogs", "shoes")
 		d.phone.upload("purchases/2026.json", "socks")

@@ -31,7 +31,7 @@ func TestApproveAndRevokeShowOtherGrantsOfCompany(t *testing.T) {
 
 		brief := "  " + string(second.name[:holder.ShortGrantIDLen]) + ": purchases at Vault, until "
 
-		// This approval makes a third grant, so two remain after the first is revoked.
+		// This approval creates a third grant, so two remain after the first is revoked.
 		p.expectExit(program.ExitOK, brief, "grant", "approve", "--yes", d.requestLink())
 		p.expectExit(program.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
@@ -47,7 +47,7 @@ func TestApproveAndRevokeShowOtherGrantsOfCompany(t *testing.T) {
 	})
 }
 
-// A sign-in reuses the company's grant, unless it asks for records from an earlier month than before.
+// A sign-in reuses the company's grant, unless the company asks for older records than it did before.
 func TestSignInReusesGrantUnlessOlderRecordsAreRequested(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -55,8 +55,8 @@ func TestSignInReusesGrantUnlessOlderRecordsAreRequested(t *testing.T) {
 
 		var last grant.Name
 
-		// signIn approves a request for the records since a given month (asked). It checks that the grant starts at the expected
-		// month (want), and that the grant is new if and only if wantNew is set.
+		// signIn approves a request for the records since the month "asked". It checks that the grant starts at the month "want",
+		// and that wantNew correctly says whether the grant is new.
 		signIn := func(asked, want string, wantNew bool, flags ...string) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // grant timestamps are in whole seconds
@@ -121,7 +121,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 		p.expectExit(program.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
 		p.expectGrants()
 
-		// The second sign-in reuses the first one's grant, and cannot narrow it.
+		// The second sign-in reuses the grant from the first sign-in, and cannot narrow that grant.
 		first := signIn(since("2026-01"), "--since", "2026-06")
 		if again := signIn(since("2026-02")); first == "" || again != first {
 			t.Errorf("the sign-ins name %q and %q: expected the same grant", first, again)

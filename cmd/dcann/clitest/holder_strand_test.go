@@ -55,8 +55,8 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 	})
 }
 
-// The response to a new private strand is lost, and the user deletes the outbox. The registry may have the strand, so
-// the wallet must have saved its disclosure before sending.
+// The holder adds a private strand, the response is lost, and the holder deletes the outbox. The registry may have the strand, so
+// the wallet must have saved the strand's disclosure before sending the request.
 func TestWalletSavesPrivateStrandBeforeSendingIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -27,7 +27,7 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		for _, c := range []struct {
-			then  []string // the next subcommand of dcann grant
+			then  []string // the next subcommand of "dcann grant"
 			wants []string // the final statuses of all grants
 		}{
 			// Revoking ends the grant and its delayed successor.
@@ -72,8 +72,8 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 	})
 }
 
-// If a vault has lost a grant that has a successor elsewhere, confirming must not revive it, and revoking must end the
-// successor.
+// A vault has lost a grant whose successor is at another vault. "grant confirm" must not revive the lost grant, and "grant
+// revoke" must end the successor.
 func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -110,7 +110,7 @@ func TestLaterCommandOverridesDelayedGrantApproval(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		for _, c := range []struct {
-			then  []string // the next subcommand of dcann grant
+			then  []string // the next subcommand of "dcann grant"
 			wants []string // the final statuses of all grants
 		}{
 			{[]string{"deny"}, []string{"revoked"}},
@@ -132,8 +132,8 @@ func TestLaterCommandOverridesDelayedGrantApproval(t *testing.T) {
 	})
 }
 
-// delayDeposit holds back a grant deposit and responds with 504, as a proxy does after a timeout. Calling arrive delivers the
-// deposit to the gate.
+// delayDeposit holds back a grant deposit and responds with 504, as a proxy does after a timeout. The returned function delivers
+// the deposit to the gate.
 func (v *testVault) delayDeposit(t *testing.T) (arrive func()) {
 	held := make(chan *http.Request, 1)
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {

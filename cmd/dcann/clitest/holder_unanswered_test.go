@@ -45,7 +45,7 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 		d.oldVault.injectFault("page", func(r *http.Request) bool { return r.URL.Path == "/"+vault.PathHolder })
 		d.laptop.mustRun("grant", "revoke", renewed)
 
-		// These are the grants of the three cases, and the successor.
+		// Each of the three cases left one grant. The fourth grant is the renewal's successor.
 		d.phone.expectGrants("revoked", "revoked", "revoked", "revoked")
 	})
 }
@@ -117,7 +117,7 @@ func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
 
 		plain.injectFault("404", nil)
 		p.expectExit(program.ExitOK, "Plain Host runs no gate", "grant", "list")
-		p.mustRun("grant", "list") // the wallet sees a gate there, and remembers that
+		p.mustRun("grant", "list") // no fault this time: the wallet finds the provider's gate, and remembers it
 
 		plain.injectFault("404", nil)
 		p.expectExit(program.ExitUnavailable, "404", "grant", "list")

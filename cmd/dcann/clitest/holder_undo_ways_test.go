@@ -59,8 +59,8 @@ var undoWays = []undoWay{
 // restore, so they have a separate test.
 const repairSource = "cmd/dcann/internal/commands/recordcmd/repair.go"
 
-// chooseKeys checks that a command refused to sign because it cannot tell which keys to keep. It returns the suggested command
-// for a theft if wasThief is true, and otherwise the one for the holder's own mistake.
+// chooseKeys checks that a command refused to sign because it cannot tell which keys to keep. The refusal suggests two commands:
+// one for a theft, and one for the holder's own mistake. chooseKeys returns the one that wasThief selects.
 func chooseKeys(refusal commandResult, wasThief bool) []string {
 	refusal.t.Helper()
 	refusal.expect(program.ExitUsage, "nothing was signed")
@@ -144,7 +144,7 @@ func TestUndoOnSameDeviceAddsNoKey(t *testing.T) {
 		laptop.runLine("strand remove --yes --id purchases")
 		laptop.resultOf("vault undelete purchases").expect(program.ExitOK, "in your passport again")
 
-		// After a theft, the thief may have a copy of this device's keys.
+		// After a theft, the device's keys must be replaced, because the thief may have copied them.
 		op = laptop.runLine("passport deactivate --yes %s", id)
 		laptop.runLine("wallet recover --yes --undo %s ./sheet", op)
 		if laptop.history(id).InForce().Entitled(before.Rotation[1]) {
@@ -153,8 +153,8 @@ func TestUndoOnSameDeviceAddsNoKey(t *testing.T) {
 	})
 }
 
-// After a restore, the key "phone" changes the record. The repair undoes that change, but the lost operations still list the key,
-// so the repair must ask whether to keep it.
+// After a restore, the key "phone" signs a change, which the repair undoes. The operations lost in the restore still list that
+// key, so the repair must ask whether to keep it.
 func TestRepairAsksWhetherToKeepSuspectKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")

@@ -19,7 +19,7 @@ import (
 // expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
 // grants, in alphabetical order.
 
-// removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns its text.
+// removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns the grant's text.
 func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 	path := p.file("wallet/grants/" + string(name) + ".json")
 	var file struct {
@@ -31,7 +31,8 @@ func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 }
 
 // withNewMember re-signs a grant with an unknown JSON member, as a future release might, and returns the new grant's ID. The gate
-// would reject that grant, so an interceptor swaps the two grants in all traffic, and re-signs the receipts.
+// would reject the new grant, so an interceptor translates between the old and new grants in all traffic, and re-signs the
+// receipts.
 func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 	old, err := jws.Parse([]byte(d.removeGrantFile(p, g.name)), grant.MaxText)
 	d.check(err)
@@ -126,14 +127,14 @@ func TestGrantInUnknownFormatIsListedAndCanBeRevoked(t *testing.T) {
 		d.expectShopReads(g, "revoked")
 		p.expectGrants("revoked", "revoked")
 
-		// An unreadable successor ends with the grant that it replaced.
+		// Revoking a grant also ends its unreadable successor.
 		renewed := d.approve(p)
 		output := p.mustRun("grant", "renew", "--yes", "-o", "json", string(renewed.name))
 		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(output)[1]))
 		p.mustRun("grant", "revoke", string(renewed.name))
 		d.expectShopReads(renewed, "revoked")
 
-		// Removing the strand tells the holder how to revoke such a grant.
+		// When the holder removes the strand, the command explains how to revoke an unreadable grant.
 		left := d.approve(p)
 		obscure(left.name)
 		p.expectExit(program.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--yes", "--id", "purchases", id)

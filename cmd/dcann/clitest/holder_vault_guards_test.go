@@ -62,7 +62,8 @@ func TestDownloadWithTrustFileWorksDuringRegistryOutage(t *testing.T) {
 	})
 }
 
-// A gate keeps no trace of an erased customer, so the error must name erasure as a possible cause, and not assume data loss.
+// A gate keeps no trace of an erased customer, so the wallet cannot tell erasure from data loss. Its error must name erasure as a
+// possible cause.
 func TestErasedCustomerIsToldOfPossibleErasure(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

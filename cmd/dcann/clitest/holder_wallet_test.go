@@ -45,7 +45,7 @@ func TestInterruptedWalletInitResumesWithSamePassport(t *testing.T) {
 			t.Fatal("with unwritable stdout: exit code 0: expected a failure")
 		}
 
-		// The third attempt prints the sheet of that same passport, with its strongest key.
+		// The third attempt prints the sheet for the same passport. The sheet holds the passport's strongest key.
 		sheet, err := sheet.Parse([]byte(p.mustRun("wallet", "init")))
 		if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
 			t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
@@ -98,7 +98,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		until := regexp.MustCompile(`That holds until .*`)
 		before := until.FindString(p.mustRun("grant", "show", string(g.name)))
 
-		// A move takes both files and both grants along, and keeps the grants' expiry.
+		// A move transfers both files and both grants, and keeps the grants' expiry.
 		dropResponses()
 		p.retryUntilSuccess(8, "strand", "move", "purchases", "--to", second.id, "--yes")
 		d.expectShopReads(g, "shoes")
@@ -185,7 +185,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		d.expectShopReads(g, "shoes")
 		p.mustRun("grant", "revoke", string(d.shop.ID))
 
-		// The receipts are 0 (granted), 1 (read) and 2 (revoked). The vault leaves out the second.
+		// The receipts are 0 (granted), 1 (read) and 2 (revoked). The vault omits receipt 1.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // drops the read receipt
 		}))
@@ -291,7 +291,8 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		p.expectGrants("key-gone", "key-gone")
 		d.expectShopReads(g, "key-gone")
 
-		// "vault undelete" first brings back the thief's version. --version selects the original, from the list's first row.
+		// By default, "vault undelete" restores the thief's version. --version selects the original, which is the first row of
+		// the list.
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
 		p.mustRun("vault", "undelete", "purchases")

@@ -40,8 +40,8 @@ func TestAccreditVerifiesDomainAndSignsOnlyReviewedRecord(t *testing.T) {
 			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
 		}
 
-		// accredit runs "org accredit" while h serves the applicant's domain. It checks the exit code, that stderr contains each
-		// string in output, and that "org show" then prints status.
+		// accredit runs "org accredit" while h serves the applicant's domain. It checks the exit code, and that stderr contains
+		// each of the output strings. It then checks that "org show" prints the given status.
 		accredit := func(h http.HandlerFunc, flags string, code int, status string, output ...string) {
 			t.Helper()
 			answer.Store(&h)

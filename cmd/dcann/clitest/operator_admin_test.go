@@ -63,7 +63,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 		})
 		mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 
-		// Each case is an expected output, with the dcann cluster subcommand that must print it.
+		// Each case is an expected output, with the "dcann cluster" subcommand that must print it.
 		for want, args := range map[string][]string{
 			`{"before":1,"level":2,"limit":"all members know no higher one"}`: {"upgrade"},
 			`{"leader":"n1"}`:  {"transfer"},
@@ -92,8 +92,8 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 // rejoin a node whose data is intact.
 func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// In each case, nodes is the check result for n2 (n1 always has the hash "aa"). Stdout must end with prints, and stderr
-		// must contain wantText.
+		// In each case, the field "nodes" is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the
+		// field "prints", and stderr must contain wantText.
 		for _, tt := range []struct{ nodes, prints, wantText string }{
 			// n2 has diverged.
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// Every retained backup, plus the change files after it, must restore to the same state. The test runs three rounds of an
-// encrypted full backup and a change file, with --keep 2.
+// Restoring any retained backup, and replaying the change files after it, must produce the same state. The test runs three rounds
+// with --keep 2. Each round writes an encrypted full backup and a change file.
 func TestEveryRetainedBackupRestoresToSameState(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -37,7 +37,8 @@ func TestEveryRetainedBackupRestoresToSameState(t *testing.T) {
 			changeFiles = append(changeFiles, n.writeAndBackUpChanges().File)
 		}
 
-		// The first round's files are pruned. The other files are encrypted, and the node has recorded the time of the last one.
+		// The first round's files are pruned. The remaining files are encrypted, and the node has recorded when the last one was
+		// written.
 		want := slices.Concat(changeFiles[1:], fullBackups[1:])
 		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
 			t.Errorf("the directory has %q: expected %q", got, want)
@@ -267,7 +268,7 @@ func TestBackupReplacesDeletedChangeFile(t *testing.T) {
 	})
 }
 
-// A gap in the chain of changes triggers an extra full backup, at most three times between regular backups.
+// Each gap in the chain of change files triggers an extra full backup, but at most three are taken between two regular backups.
 func TestMissingChangesCauseAtMostThreeExtraBackups(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

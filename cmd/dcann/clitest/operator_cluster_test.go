@@ -166,7 +166,7 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 	}
 }
 
-// TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each can
+// TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each such file can
 // be as large as the registry.
 func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -22,8 +22,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/reference/servers.md. An expected outcome
-// is a pattern that matches either "STATUS BODY" of /readyz, or "exit CODE: OUTPUT".
+// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/reference/servers.md. Each expected
+// outcome is a pattern. It must match either the /readyz response, as "STATUS BODY", or the program's exit, as "exit CODE:
+// OUTPUT".
 func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
@@ -60,7 +61,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			command: "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
 				"--admin off --min-free 1MiB",
 			fills:      refusesUploads,
-			leftFree:   256 << 10, // with 0, a heartbeat may need a new page, and the gate rightly turns unready
+			leftFree:   256 << 10, // with no space, the heartbeat write may fail, and the gate would become unready
 			startsFull: refusesUploads,
 			readOnly:   readOnly,
 			isDamaged:  `exit 1: .*DATA/files.*"format"`,
@@ -102,7 +103,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			switch name {
 			case "witness", "auditor":
 				restartable.cosign()
-			case "resolve": // change the record, so that resolve has something new to cache
+			case "resolve": // change the record, so that "dcann resolve" has something new to cache
 				f.mustRun("passport", "rotate", "--yes", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
 
@@ -238,7 +239,7 @@ type restartable struct {
 	process *proc.Process
 }
 
-// restartable returns a restartable for command, with the upper-case placeholders filled in.
+// restartable returns a restartable for the given command line, after filling in its upper-case placeholders.
 func (f serverFixture) restartable(t *testing.T, command, data string) *restartable {
 	p := &restartable{T: t, fixture: f, data: data, address: testkit.FreeAddress(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", f.vault, "ALICE", f.alice, "REGISTRY", f.registry)
@@ -273,7 +274,7 @@ func (p *restartable) stop() {
 	}
 }
 
-// expect waits until the program's /readyz response, or its exit code and output, match the pattern outcome.
+// expect waits until the given pattern matches either the program's /readyz response, or its exit code and output.
 func (p *restartable) expect(outcome string) *restartable {
 	p.Helper()
 	want := regexp.MustCompile(`(?s)^(` + strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data)) + ")")
@@ -297,7 +298,7 @@ func (p *restartable) expect(outcome string) *restartable {
 	return p
 }
 
-// cosign sends the registry's checkpoint to the witness or auditor, so that it has something stored.
+// cosign sends the registry's checkpoint to the witness or auditor, so that the server has some data on disk.
 func (p *restartable) cosign() {
 	p.Helper()
 	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")

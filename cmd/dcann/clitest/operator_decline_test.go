@@ -20,8 +20,8 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 		browse(t, page, form, 200, "Declined (1)")
 		decisions := browse(t, link+"decisions.json", nil, 200, "")
 
-		// An earlier release wrote decision files without the member "public", and promised that a decline would not be signed.
-		// So "dcann sign" must not sign a decline in such a file.
+		// An earlier release wrote decision files without the JSON member "public", and told the clerk that declines are never
+		// signed. So "dcann sign" must not sign a decline in such a file.
 		older := strings.Replace(decisions, `"public"`, `"unknown"`, 1)
 		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("older.json", older))
 
@@ -73,8 +73,7 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 		a.expect(program.ExitOK, "signed for "+agreed, sign(agreed)...)
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", "--same-owner", a.file("update.txt"))
 
-		// "org check" accepts an update that this wallet has signed. It also does not complain about a signed update that was
-		// never submitted.
+		// "org check" accepts an update that this wallet has signed. It ignores a signed update that was never submitted.
 		a.runLine("org check %s", id)
 		a.runLine("org update --yes --unsigned ./unsent.json --name Other %s", id)
 		a.runLine("sign --yes --key ./org.pem --out ./unsent.txt ./unsent.json")

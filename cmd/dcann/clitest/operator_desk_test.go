@@ -29,7 +29,8 @@ func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
 		csv := a.writeFile("queue.csv", browse(t, link+"queue.csv", nil, 200, "Buyer"))
 		a.expect(program.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"), csv)
 
-		// approve saves an approval that says whether the owner is "same" or "new", and downloads the decisions file.
+		// approve saves an approval, and downloads the decisions file. The argument says whether the company has the "same" owner
+		// or a "new" one.
 		approve := func(owner string) (file string) {
 			page, form := fillIn(t, link, id, "approved", "checked")
 			form.Set("owner", owner)
@@ -41,8 +42,8 @@ func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
 		a.expect(program.ExitUsage, "add --yes", "sign", "--key", a.key, "--out", a.file("sold.signed"), sold)
 		a.expect(program.ExitOK, "epoch rises to 2", "sign", "--yes", "--key", a.key, "--out", a.file("sold.signed"), sold)
 
-		// Submit the wrong file by mistake, so that the sold company keeps its grants. The clerk page then shows an alert with a
-		// command that ends them.
+		// The company was sold, but the operator submits the "same owner" decision by mistake, so the company keeps its grants.
+		// The clerk page then shows an alert with a command that ends them.
 		a.mustRun("sign", "--yes", "--key", a.key, "--out", a.file("kept.signed"), kept)
 		a.mustRun("submit", a.file("kept.signed"))
 		_, command, _ := strings.Cut(browse(t, link, nil, 200, "--epoch 2"), "<code>dcann ")

@@ -55,8 +55,8 @@ func TestNodeOnFullDiskServesReadsAndResumesWrites(t *testing.T) {
 	expectUnavailable(t, node)
 	node.expectOperations(acks)
 
-	// Other programs use up the last byte, and the node is killed. It then cannot start, and says why. With a little free space
-	// it serves reads again, but still rejects writes.
+	// Other programs fill the disk completely, and the node is killed. It then cannot start, and says why. With a little free
+	// space it serves reads again, but still rejects writes.
 	fillDisk(t, dir, 0)
 	node.expectOperations(acks)
 	node.stop(syscall.SIGKILL)
@@ -91,7 +91,7 @@ func TestNodeOnFullDiskServesReadsAndResumesWrites(t *testing.T) {
 	startNode(t, data).expectOperations(acks)
 }
 
-// awaitRefusal repeats try until it fails, because a node checks its free disk space only periodically.
+// awaitRefusal calls the given function repeatedly until it fails, because a node checks its free disk space only periodically.
 func awaitRefusal(t *testing.T, try func() error) (err error) {
 	t.Helper()
 	testkit.Eventually(t, "the node notices its full disk", func() bool {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// accreditedProvider is a registeredProvider that has been accredited. The field domain is a domain whose file lists the
-// provider, but which the provider's record does not name yet.
+// accreditedProvider is a registeredProvider that has been accredited. It has a spare domain for tests to switch to. That
+// domain's file already lists the provider, but the provider's record does not name the domain yet.
 type accreditedProvider struct {
 	registeredProvider
 	domain string
@@ -25,8 +25,8 @@ func newAccreditedProvider(t *testing.T) accreditedProvider {
 	return p
 }
 
-// handIn prepares an "org update" with the given flags, and signs it for submission after delay. It writes the signed update to
-// ./NAME, to be handed in to the operator.
+// handIn prepares an "org update" with the given flags, and signs it for submission after the given delay. It writes the signed
+// update to ./NAME, the file that the organisation sends to the operator.
 func (p accreditedProvider) handIn(name, delay, flags string) {
 	p.t.Helper()
 	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
@@ -109,15 +109,15 @@ func TestInvalidOrExpiredPresignedUpdateIsRejected(t *testing.T) {
 		p.runLine("submit ./late.signed").expect(program.ExitRefused, "too late")
 		p.expectShown("Vault", "active")
 
-		// Anyone with the signed update can submit it without the approval, which makes the organisation pending.
+		// Anyone who has the signed update can submit it without the approval. The organisation then becomes pending.
 		p.handIn("alone", "0", "--name Other")
 		p.runLine("submit ./alone").expect(program.ExitOK)
 		p.expectShown("Other", "pending")
 	})
 }
 
-// The approval of a handed-in update gets that update's time, and ignores --send-in. An approval dated further ahead would block
-// a later suspension.
+// The approval of a presigned update takes that update's timestamp, and ignores --send-in. An approval dated further ahead would
+// block a later suspension.
 func TestApprovalUsesTimeOfPresignedUpdate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
@@ -158,7 +158,7 @@ func TestRenamingPendingOrganisationGivesNoAccreditationWarning(t *testing.T) {
 	})
 }
 
-// atTerminal is like runLine, but standard input is a terminal at which the user types answer.
+// atTerminal is like runLine, but standard input is a terminal at which the user types the given answer.
 func (p accreditedProvider) atTerminal(answer, line string) commandResult {
 	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
 }
@@ -190,7 +190,7 @@ func TestPromptBeforeEndingAccreditationSuggestsSaferCommand(t *testing.T) {
 		for _, c := range []struct{ line, says string }{
 			{"org update DID --key ./owner.pem --endpoint https://c.example/", "!" + outage},
 			{rename + "Other", outage},
-			{rename + "Vault", "!" + outage}, // the accredited name makes it active again
+			{rename + "Vault", "!" + outage}, // restoring the accredited name makes the organisation active again
 			{rename + "Other --yes", "!yes/no"},
 			{status + "suspended", "!" + final},
 			{status + "revoked", final},
@@ -218,7 +218,7 @@ func TestOrgCreateIsIdempotent(t *testing.T) {
 			t.Errorf("expected one organisation in\n%s", listed)
 		}
 
-		// A different record registers a new organisation. A revoked organisation can also register again.
+		// Different details register a new organisation. A revoked organisation can also register again.
 		again("--endpoint https://d.example/").expect(program.ExitOK, "pending", "!"+p.id)
 		p.runLine("org status DID --accreditation-key ./safe.pem --yes --status revoked").expect(program.ExitOK)
 		again(same).expect(program.ExitOK, "pending", "!"+p.id)

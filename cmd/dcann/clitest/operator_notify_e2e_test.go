@@ -39,7 +39,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 
 	var output []string
 
-	// awaitMessage reads the node's messages until one has the line want.
+	// awaitMessage reads the node's messages until one contains the wanted line.
 	awaitMessage := func(want string) {
 		t.Helper()
 		buf := make([]byte, 4096)

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A company with a new name or LEI may have been sold. No command may keep or end its grants until the operator has said whether
-// the owner is the same.
+// A company with a new name or LEI may have been sold. No command may accredit the change, and thereby keep or end the company's
+// grants, until the operator has said whether the owner is the same.
 func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -24,7 +24,7 @@ func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 		a.expect(program.ExitRefused, question, "org", "accredit", "--unsigned", a.file("unsigned.json"), id)
 		a.expect(program.ExitUsage, "only one of them", append(accredit, "--same-owner", "--epoch", "2", id)...)
 
-		// In a list of applicants, only that company's row is skipped.
+		// When a list of applicants is accredited, only the renamed company is skipped.
 		queue := a.writeFile("queue.csv", a.mustRun("org", "queue", "-o", "csv"))
 		a.expect(program.ExitUsage, "not for a list", append(accredit, "--same-owner", queue)...)
 		a.expect(program.ExitRefused, question, append(accredit, queue)...)

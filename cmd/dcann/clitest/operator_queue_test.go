@@ -74,7 +74,7 @@ func TestAccreditationDecisionsCanBeSignedOffline(t *testing.T) {
 		text, _ := os.ReadFile(unsigned)
 		a.expect(program.ExitUsage, "not a complete file", "sign", "--yes", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
 
-		// A file with a BOM and CRLF can be signed. Dated two hours ahead, it cannot be submitted yet.
+		// A file with a BOM and CRLF can be signed. The signature is dated two hours ahead, so it cannot be submitted yet.
 		early := a.mustRun("sign", "--yes", "--key", a.key, "--send-in", "2h",
 			a.writeFile("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
 		a.expect(program.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))

@@ -52,8 +52,8 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 		n.expectRestoreOf(first, "--until", then)
 		n.expectRefusalWithoutLoss("oldest backup", "--plan", "--until", "1999-01-01T00:00Z", n.backups)
 
-		// If the newest backup is damaged, the restore falls back to the older one, but only if that backup's change files reach
-		// the same point.
+		// If the newest backup is damaged, the restore falls back to the older one, but only if replaying that backup's change
+		// files reaches the same state.
 		n.check(os.Truncate(newest, 2000))
 		n.expectRestoreOf(last)
 		n.check(os.Remove(between))
@@ -61,8 +61,8 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 	})
 }
 
-// A stale backup's file name has no Raft index, and its timestamp says nothing about the age of its data. The restore must use it
-// only if its content is newer.
+// A stale backup's file name has no Raft index, and its timestamp says nothing about the age of its data. The restore must use
+// such a backup only if it has newer data than the other backups.
 func TestRestoreUsesStaleBackupOnlyIfItsDataIsNewer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -134,8 +134,8 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 	})
 }
 
-// A backup's timestamp is later than its last entry, so the --until time that the error suggests is before that timestamp.
-// Restoring to the suggested time must still use that backup.
+// The error suggests an --until time. That time is before the newest backup's timestamp, because a backup is taken after its last
+// entry. Restoring to the suggested time must still use that backup.
 func TestSuggestedRestoreTimeIncludesNewestBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. No matter how the
-// command line names the copies, the restore must fail until the operator chooses to include or ignore those writes.
+// The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. A restore from the
+// copies must fail, however they are specified, until the operator chooses to include or ignore the later writes.
 func TestRestoreFromOutdatedCopiesFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

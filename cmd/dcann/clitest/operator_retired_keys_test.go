@@ -18,7 +18,7 @@ import (
 )
 
 // The directories of n1 and n9 belong to removed nodes, and still hold the old checkpoint key and backup recipient. Neither key
-// may reach a new node or the zone entry.
+// may be copied to a new node or into the zone entry.
 func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1", "next.pem")
@@ -60,7 +60,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p := newPerson(t, "http://"+address)
 		p.runLine("cluster init --dir ./D --country xa --log-host xa.example --node n1=127.0.0.1:7501,%s", address)
 
-		// A peer port does not work in virtual time, so the node runs alone.
+		// The node has no peer address, because a peer port does not work in virtual time.
 		p.writeFile("alone.yaml", "data: data\nmin-free: 1MiB\npolicy: D/n1/policy.jwt\ncheckpoint-key: D/n1/checkpoint-key.pem\n"+
 			"log-host: xa.example\nhttp: "+address+"\nadmin: "+freeAddress(t))
 		p.serveLine("serve --config ./alone.yaml")
@@ -101,8 +101,8 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		description = strings.ReplaceAll(description, next, p.runLine("key new --out ./other.pem"))
 		p.resultOf("%s", both).expect(program.ExitOK, conflict)
 
-		// A successor operator does not have the registry's first policy. Its policy chain starts at a policy that one of its own
-		// keys has signed.
+		// An operator who has taken over a registry (the successor) does not have its first policy. The successor's policy chain
+		// starts at a policy signed with one of the successor's own keys.
 		settings := string(rogue.Must(os.ReadFile(p.file("D/n1/node.yaml"))))
 		p.writeFile("D/n1/node.yaml", strings.Replace(settings, "\npolicy:", "\n# policy:", 1))
 		p.resultOf(entry).expect(program.ExitOK, next, "!WARNING")
@@ -132,7 +132,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		description = string(rogue.Must(wire.Encode(who)))
 		p.resultOf("%s", successor).expect(program.ExitOK, `!"successor"`, keepsZoneKeys, "previous operator's keys with --drop-key")
 
-		// An entry is also not a takeover if the successor has already signed a policy in that log.
+		// Nor is it a takeover if the successor has already signed a policy in the current log.
 		p.runLine("policy next --key ./next.pem --out ./3.jwt")
 		p.runLine("policy submit --config ./alone.yaml ./3.jwt")
 		who.Timeline.Epoch = 0 // the timeline number of the real node's log

@@ -91,8 +91,8 @@ func TestZoneEntryLeavesUnmentionedKeysAndFieldsUnchanged(t *testing.T) {
 	})
 }
 
-// The first policy lists no checkpoint key, so the key that the second policy replaces appears in no policy. The zone entry must
-// still retire that key.
+// The first policy lists no checkpoint key. When the second policy introduces a new key, the original key thus appears in no
+// policy. The zone entry must still retire the original key.
 func TestZoneEntryRetiresKeyThatNoPolicyLists(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
@@ -138,7 +138,8 @@ func TestOutdatedZoneEntryCannotUndoLaterBoardDecision(t *testing.T) {
 	})
 }
 
-// The restored log publishes nothing while the policy allows only the old log's key, so its policy cannot be verified.
+// After the restore, the policy allows only the old log's key. The new log therefore publishes nothing, and the registry's policy
+// cannot be verified.
 func TestZoneProposalAfterRestoreWarnsOfWithdrawnKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
