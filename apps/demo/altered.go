@@ -38,7 +38,7 @@ func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	return n.alter(ctx, forged, domain)
 }
 
-// alter stops the node, replaces old with forged in all rows of its state, and restarts the node.
+// alter stops the node, replaces the old text with the forged text in all rows of its state, and restarts the node.
 func (n *process) alter(ctx context.Context, old, forged string) error {
 	n.signal(syscall.SIGTERM, patience)
 

@@ -85,7 +85,8 @@ func (b *browser) awaitText(ctx context.Context, url string, texts ...string) (s
 	})
 }
 
-// visit loads a page of the shop by calling fetch, and prints the page's first line. That line must end in want.
+// visit loads a page of the shop with the given fetcher, and prints the page's first line. It fails unless that line ends in the
+// wanted text.
 func (b *browser) visit(ctx context.Context, fetch fetcher, url string, status int, want string) error {
 	b.sh.print("$ curl -sb $jar " + url)
 	text, err := fetch(ctx, b.sh.expand(url), status)

@@ -24,8 +24,8 @@ func newCustomer(story *shell, madeUp *orders) *customer {
 }
 
 // create sets up the customer, and returns the variables $customer, $grant and $expired_grant. It also returns the values that a
-// company has before it fetches a grant: $grant_provider and $grant_name from the wallet's response, and $grant_nonce from its
-// own request.
+// company needs to fetch a grant. $grant_provider and $grant_name come from the wallet's response, and $grant_nonce comes from
+// the company's own request.
 func (c *customer) create(ctx context.Context) (map[string]string, error) {
 	if err := c.orders.writeRecords("customer-records"); err != nil {
 		return nil, err

@@ -17,14 +17,14 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// envFile is a shell script with the demo's settings. It exists in the --data directory while the demo is ready for use, and
-// begins with envHead.
+// envFile is a shell script with the demo's settings, and begins with envHead. It exists in the --data directory while the demo
+// is ready for use.
 const (
 	envFile = "env"
 	envHead = "# Settings for a shell beside dcann demo.\n"
 )
 
-// The file env.json has the same settings for programs. It begins with jsonHead.
+// The file env.json holds the same settings as envFile, for programs to read. It begins with jsonHead.
 const (
 	jsonSuffix = ".json"
 	jsonHead   = "{\n  \"generator\": \"dcann demo\","
@@ -52,7 +52,8 @@ var envVariables = [][2]string{
 	{"nodes", "$xz"}, // DCANN_REGISTRY stays a single URL, because programs append paths to it
 }
 
-// writeEnv writes the demo's settings twice: first as JSON to file.json, and then as a shell script to file.
+// writeEnv writes the demo's settings twice: first as JSON, at the given path plus ".json", and then as a shell script at the
+// path.
 func writeEnv(sh *shell, file string) error {
 	if err := writeEnvJSON(sh, file+jsonSuffix); err != nil {
 		return err
@@ -87,9 +88,9 @@ func writeEnvJSON(sh *shell, file string) error {
 
 // publishSettings creates a settings file that disappears when the demo exits.
 //
-// Scripts wait until the file exists, and a killed demo cannot remove it. On Linux the file is therefore a symlink through this
-// process's directory in /proc, which vanishes with the process. On other systems, only the process ID in the file reveals that
-// it is stale.
+// Scripts wait until the file exists, and a killed demo cannot remove it. On Linux the file is therefore a symlink whose target
+// passes through /proc/PID, which vanishes with the process. On other systems a stale file remains, and can be recognised only by
+// the process ID in it.
 func publishSettings(sh *shell, file string, text []byte) error {
 	stored := sh.path(filepath.Base(file))
 	if err := durable.Create(stored, text, 0o600); err != nil {
@@ -113,7 +114,8 @@ func linkWhileRunning(path, link string) error {
 // envTarget matches the target of a symlink that publishSettings creates.
 var envTarget = regexp.MustCompile(`^/proc/\d+/root/.*/env(\.json)?$`)
 
-// removeOldEnv removes the settings files left by a killed demo. It returns an error if such a file was not written by the demo.
+// removeOldEnv removes the settings files left by a killed demo. It returns an error if a file has the same name but was not
+// written by the demo.
 func removeOldEnv(file string) error {
 	if err := removeOldSettings(file, envHead); err != nil {
 		return err

@@ -110,7 +110,8 @@ func (o *orders) importExport(ctx context.Context) error {
 	return nil
 }
 
-// writeRecords writes the sample purchases to dir in the story's directory, as the same files that the importer would produce.
+// writeRecords writes the sample purchases to dir, which is relative to the story's directory. The files are the same as the
+// importer would produce.
 func (o *orders) writeRecords(dir string) error {
 	files := map[string][]byte{}
 	for _, p := range o.purchases {
@@ -131,7 +132,7 @@ func (o *orders) writeRecords(dir string) error {
 
 func monthOf(p shop.Purchase) string { return p.Date[:len("2026-03")] }
 
-// lastYear returns the summary that the shop should show for the purchases in or after the month since.
+// lastYear returns the summary that the shop should show for the purchases in or after the given month.
 func (o *orders) lastYear(since string) string {
 	page := shop.Page{Since: since}
 	for _, p := range o.purchases {

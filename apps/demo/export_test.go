@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// The demo imports its sample orders with the JavaScript importer. Without Node.js, simulated by an empty PATH directory, it must
-// not print the importer's command, and must still write the same purchases.
+// The demo imports its sample orders with the JavaScript importer. Without Node.js, the demo must write the same purchases, and
+// must not print the importer's command. The test hides Node.js by setting PATH to an empty directory.
 func TestImportGivesSameResultWithoutNodeJS(t *testing.T) {
 	testkit.ToolPath(t, "node")
 	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {

@@ -20,7 +20,7 @@ type handover struct {
 	orders  *orders
 }
 
-// run starts the remaining servers, writes the settings file env, and keeps everything running until ctx ends.
+// run starts the remaining servers, writes the settings file, and keeps everything running until ctx ends.
 func (h *handover) run(ctx context.Context, env string) error {
 	if err := h.prepare(ctx); err != nil {
 		return err
@@ -64,8 +64,8 @@ func (h *handover) prepare(ctx context.Context) error {
 	return nil
 }
 
-// startWebsite serves $www and $APP_URL at $domain, so that an organisation that the user registers can prove that it owns the
-// domain.
+// startWebsite serves the directory $www and the application at $APP_URL under $domain. An organisation that the user registers
+// can then prove that it owns the domain.
 func (h *handover) startWebsite() (stop func(), _ error) {
 	app, err := url.Parse(h.sh.vars["app"])
 	if err != nil {
@@ -105,8 +105,8 @@ func (h *handover) invite(file string) error {
 	return nil
 }
 
-// The demo's closing text lists the URLs to open: first the registry's, then the applications'. The README shows the lookup with
-// its response.
+// The demo's closing text lists the URLs to open: the registry's first, and then those of the applications. The README shows the
+// same lookup with its response.
 const (
 	closingHead = `
 The demo keeps running until you press Ctrl-C.

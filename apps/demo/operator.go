@@ -38,9 +38,9 @@ func setAdminAddresses(dir string, addresses []string) error {
 	return nil
 }
 
-// confirmClock runs "dcann cluster confirm-clock" whenever node n suspects its clock, until ctx ends. Where uptime excludes
-// sleep, as on macOS or in a virtual machine, a node sees its clock jump after the machine has slept. It then rejects writes
-// until the clock is confirmed.
+// confirmClock runs "dcann cluster confirm-clock" whenever node n distrusts its clock, until ctx ends. On macOS and in virtual
+// machines, uptime excludes sleep, so a node sees its clock jump when the machine wakes. The node then rejects writes until the
+// clock is confirmed.
 func (c *fleet) confirmClock(ctx context.Context, n *process) {
 	for timeutil.Sleep(ctx, time.Second) {
 		if n.suspectsClock(ctx) {

@@ -49,7 +49,7 @@ func (s *passportScenes) aliceFillsVault(ctx context.Context) (err error) {
 		"vault put purchases $records/purchase")
 }
 
-// resolveAlice looks up Alice at the company's resolver until the response is verified and satisfies ok.
+// resolveAlice polls the company's resolver for Alice, until it returns a verified response that the given predicate accepts.
 func (s *passportScenes) resolveAlice(ctx context.Context, ok func(resolution) bool) (resolution, error) {
 	s.sh.print("$ curl -s $resolver" + wire.PathIdentifiers + "$alice")
 	return retry.Do(ctx, polling, func() (r resolution, _ error) {

@@ -34,7 +34,7 @@ func freeAddresses(n int) (list []string, err error) {
 }
 
 // reserve checks that a TCP address is free, and binds the UDP port with the same number as a lock. A server can still listen on
-// the TCP port, but no other demo picks the address while that server is down or not yet started.
+// the TCP port. The lock keeps other demos from picking the address while that server is not running.
 func reserve(address string) error {
 	socket, err := net.ListenPacket("udp", address)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Without reservations, 450 random picks among 12,000 ports would contain a duplicate in all but 1 of 4,000 runs.
+// Without reservations, 450 random picks among 12,000 ports would almost certainly contain a duplicate (in 3,999 of 4,000 runs).
 func TestFreeAddressesNeverRepeatsAReservedAddress(t *testing.T) {
 	picked := map[string]bool{}
 	for range 45 {

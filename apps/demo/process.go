@@ -20,8 +20,8 @@ import (
 // minFree is the value of --min-free for the demo's nodes.
 const minFree = "32MiB"
 
-// process is a server that runs as a child process of this same binary. If config is set, it is a registry node that runs "dcann
-// serve". Otherwise args is the whole command line, for example of a resolver or a gate.
+// process is a server that runs as a child process of this same binary. If the config field is set, it is a registry node that
+// runs "dcann serve". Otherwise the args field is the whole command line, for example of a resolver or a gate.
 type process struct {
 	name   string
 	config string // path of its node.yaml

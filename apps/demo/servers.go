@@ -47,8 +47,8 @@ func (s *servers) nodesOf(country string) []*process {
 	})
 }
 
-// open starts both countries and the shop, and returns a function that stops all of the story's servers. nodes is the number of
-// nodes in the home registry.
+// open starts both countries and the shop. The home registry gets the given number of nodes. It returns a function that stops all
+// of the story's servers.
 func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
 	defer func() {
 		if err != nil {
@@ -70,7 +70,7 @@ func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func
 }
 
 // startCountries starts the home registry with the given number of nodes, and the foreign registry with one. The first home node
-// serves clients at listen, and $registry is set to its URL.
+// serves clients at the listen address, and $registry is set to its URL.
 func (s *servers) startCountries(ctx context.Context, listen string, nodes int) error {
 	free, err := freeAddresses(addressesOfNode * (nodes + 1))
 	if err != nil {
@@ -119,7 +119,7 @@ func (s *servers) awaitZone(ctx context.Context) error {
 const addressesOfNode = 3
 
 // initCountry writes the config files of a country's nodes, and the country's root zone entry. The first node serves clients at
-// listen. initCountry stores the URLs of all nodes in a shell variable that is named after the country code.
+// the listen address. The URLs of all nodes are stored in a shell variable that is named after the country code.
 func (s *servers) initCountry(ctx context.Context, code, listen string, free []string) error {
 	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost %s", code, withoutSocket)
 	if code == abroad {
@@ -138,7 +138,7 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 
 		n := s.newFollower(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
-		if len(free) > addressesOfNode { // the story matches this name against the Raft leader's
+		if len(free) > addressesOfNode { // in a cluster, the name must match the one that Raft reports for the leader
 			n.name = name
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)
@@ -188,8 +188,8 @@ func (s *servers) newFollower(name string, args ...string) *process {
 		args: slices.Concat(args, []string{"--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
-// register creates and accredits an organisation, and stores its DID in the shell variable named id. It returns once the registry
-// can prove the accreditation.
+// register creates and accredits an organisation, and stores its DID in the shell variable whose name is given by id. It returns
+// once the registry can prove the accreditation.
 func (s *servers) register(ctx context.Context, id, name, country, flags string) (err error) {
 	at := " --registry $" + country + patiently
 	if err := s.sh.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {

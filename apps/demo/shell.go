@@ -31,8 +31,8 @@ func (sh *shell) expand(text string) string {
 	return os.Expand(text, func(name string) string { return sh.vars[name] })
 }
 
-// run runs a command of dcann, and returns its output. Spaces separate the arguments, $name is a variable and stays one
-// argument, and "> FILE" at the end saves the output.
+// run runs a dcann command line, and returns its output. Spaces separate the arguments. A variable such as $name expands to a
+// single argument. A final "> FILE" saves the output to that file.
 func (sh *shell) run(ctx context.Context, line string) (string, error) {
 	command, file, saved := strings.Cut(line, " > ")
 	args := strings.Fields(command)
@@ -76,7 +76,7 @@ func (sh *shell) tell(ctx context.Context, flags string, lines ...string) error 
 	return nil
 }
 
-// expect prints and runs one command like tell. It also prints the output, which must contain want.
+// expect prints and runs one command, as sh.tell does. It also prints the output, which must contain the wanted text.
 func (sh *shell) expect(ctx context.Context, flags, line, want string) error {
 	sh.print("$ dcann " + line)
 	out, err := sh.run(ctx, line+flags)
@@ -91,7 +91,8 @@ func (sh *shell) expect(ctx context.Context, flags, line, want string) error {
 	return nil
 }
 
-// expectError prints and runs one command like tell. The command must fail with the error kind want, and the error is printed.
+// expectError prints and runs one command, as sh.tell does. The command must fail with the wanted kind of error, which is
+// printed.
 func (sh *shell) expectError(ctx context.Context, flags, line string, want registry.Kind) error {
 	err := sh.tell(ctx, flags, line)
 	if !errors.Is(err, want) {

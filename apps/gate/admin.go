@@ -42,9 +42,9 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 }
 
 // AddFolder assigns a folder to a passport, under the given id. The provider chooses the folder, for example an account's
-// directory at the upstream. A name such as anna@example.org is not a valid strand path, so the strand then gets a random path
-// that is mapped to the folder. AddFolder is idempotent. A new assignment fails unless the registry proves that the passport is
-// active.
+// directory at the upstream. If the folder's name is not a valid strand path, such as anna@example.org, the strand gets a random
+// path that is mapped to the folder. AddFolder is idempotent. A new assignment fails unless the registry proves that the passport
+// is active.
 func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder string) (MappedFolder, error) {
 	if err := rows.ReadOnlyMode(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err
@@ -71,15 +71,17 @@ func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder s
 }
 
 // RemoveFolder deletes the folder at path, as if its holder had done so. It revokes the folder's grants, unless the holder has
-// moved away. If there are live grants and no proof of the passport is available, it changes nothing, and fails with
-// grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
+// moved to another vault. If the folder has live grants and the gate cannot get a proof of the passport, RemoveFolder changes
+// nothing and fails with grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
 func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
 	return g.folders.RemoveAt(ctx, path)
 }
 
 // UnassignFolder undoes AddFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
-// files untouched, and the holder cannot undelete the folder. The folder can be assigned again immediately. UnassignFolder also
-// undoes an assignment that was lost in a restore, and releases a folder that an erase kept because its owner was uncertain.
+// files untouched. The holder cannot undelete the folder, and it can be assigned again immediately.
+//
+// UnassignFolder also works in two special cases: a restore has lost the folder's assignment, or an erase has kept the folder
+// because its owner was uncertain.
 func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
@@ -94,7 +96,7 @@ func (g *Gate) SetBlocked(ctx context.Context, passport registry.ID, blocked boo
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
-// RemoveFile removes a file permanently, including its versions in the trash. route is the folder's path and the file's name,
+// RemoveFile removes a file permanently, including its versions in the trash. The route is the folder's path and the file's name,
 // joined by "/".
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.Remove(ctx, route) }
 
@@ -102,13 +104,13 @@ func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.fi
 // When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
 func (g *Gate) RotateTokenSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
-// PromoteStore declares that this gate's restored or copied store permanently replaces the original. Until then, background jobs
-// delete nothing at an upstream or in shared blob storage such as a bucket, and Checks warns. One call covers all gates that
-// share the store. Promote is idempotent, and can take half a minute. It fails if the original gate is still running.
+// PromoteStore declares that this gate's restored or copied store permanently replaces the original. Until it is called, Checks
+// warns, and background jobs delete nothing at an upstream or in shared blob storage such as a bucket. One call covers all gates
+// that share the store. PromoteStore is idempotent, and can take half a minute. It fails if the original gate is still running.
 func (g *Gate) PromoteStore(ctx context.Context) error { return g.ownership.Promote(ctx) }
 
-// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds the digests
-// and checksums that files and grants from earlier releases lack. The gate runs the same check slowly in the background: see
+// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. Files and grants from
+// earlier releases have no digests or checksums, so it adds those. The gate runs the same check slowly in the background: see
 // Config.ScrubEvery.
 func (g *Gate) CheckIntegrity(ctx context.Context) error {
 	return damage.NewIntegrityCheck(g.damages).RunAll(ctx)
@@ -166,9 +168,9 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	return backup.Write(ctx, w, g.damages, header, g.backupTempDirs())
 }
 
-// backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. "" is the system's
-// temporary directory. It is read-only in many containers, but is always included, because a backup must work when the gate's own
-// disk is full or has failed.
+// backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. The list always
+// includes "", the system's temporary directory, because a backup must work when the gate's own disk is full or has failed. In
+// many containers, however, that directory is read-only.
 func (g *Gate) backupTempDirs() []string {
 	if os.Getenv("TMPDIR") != "" || !g.config.HasRoom() {
 		return []string{"", g.config.TempDir}

@@ -44,8 +44,8 @@ func TestAddFolderRequiresActivePassport(t *testing.T) {
 	})
 }
 
-// The provider mistakenly assigns Bob's folder to Alice, who shares it. After UnassignFolder, neither Alice, her grant nor her
-// erasure may affect that folder.
+// The provider mistakenly assigns Bob's folder to Alice, who then grants access to it. After UnassignFolder, the folder must be
+// out of reach of Alice and her grant, and must survive her erasure.
 func TestErasingCustomerKeepsFolderThatWasUnassigned(t *testing.T) {
 	for _, folder := range []string{"accounts/1", "bob@example.org"} {
 		for _, restored := range []string{"never", "before the erase", "after the erase"} {

@@ -24,8 +24,8 @@ func (g *Gate) startBackground(ctx context.Context) {
 		g.stopped.Go(func() { g.upstream.RunTester(ctx) })
 	}
 
-	// Detect a store that has lost commits: record this gate's commits in the marker file, and compare the store with them each
-	// second.
+	// Detect a store that has lost commits: record this gate's commits in the marker file, and check each second that the store
+	// still has them.
 	g.stopped.Go(func() { g.guard.KeepMarkerFileUpdated(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {

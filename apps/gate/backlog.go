@@ -16,7 +16,7 @@ type Backlog struct {
 	Passes   []StoreScanProgress
 }
 
-// StoreScanProgress describes the current or last run of a pass, which is a background scan of the whole store.
+// StoreScanProgress describes the current or last run of a background scan of the whole store.
 type StoreScanProgress struct {
 	Name    string
 	Running bool

@@ -78,8 +78,8 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 	return done, err
 }
 
-// A gate also writes each revocation to a journal outside its store. A restore replays that journal, so that grants
-// revoked after the backup stay revoked.
+// A gate writes each revocation both to its store and to a journal outside the store. A restore replays that journal, so that
+// grants revoked after the backup stay revoked.
 func TestRestoreReplaysRevocations(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newBackupScene(t)

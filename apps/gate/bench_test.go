@@ -41,7 +41,7 @@ const (
 	clients = 64
 )
 
-// benchSize returns full, or tiny with -short. A short run only shows that a benchmark works.
+// benchSize returns the full size, or the tiny one with -short. A short run only shows that a benchmark works.
 func benchSize(full, tiny int) int {
 	if testing.Short() {
 		return tiny
@@ -65,7 +65,7 @@ func rate(n int, do func(i int)) float64 {
 	return float64(n) / time.Since(began).Seconds()
 }
 
-// compare measures ours and reference alternately, after one warm-up round, and reports the medians.
+// compare runs the two functions alternately, after one warm-up round, and reports the median result of each.
 func compare(b *testing.B, ours, reference func(round int) float64) {
 	var rates, references, ratios []float64
 	for round := range rounds + 1 {
@@ -185,7 +185,7 @@ func (s *scene) readers(n int) []reader {
 	s.vault.Config.LimitLoopback = true
 	s.vault.Config.Limits.LookupsPerSecond = 1e-6
 	s.vault.Config.Limits.RequestsPerSecond = -1
-	s.vault.Gate = s.vault.StartAnotherGate() // the new lookup limit avoids a registry query per deposit
+	s.vault.Gate = s.vault.StartAnotherGate() // applies the lookup limit, which prevents a registry query per deposit
 	s.vault.Serve(s.vault.Gate)
 	all := make([]reader, n)
 	at := s.vault.Client()

@@ -144,9 +144,9 @@ func (c *call) challenge(reason grant.Reason) string {
 	return bearer + `, error="insufficient_scope"`
 }
 
-// Closing a connection with an unread request body resets it. A proxy that is still sending then loses the error response,
-// answers 502, and marks the gate as down. So the gate drains a short body before it sends an error, and a long body
-// afterwards.
+// Closing a connection with an unread request body resets the connection. A proxy that is still sending then loses the error
+// response, answers 502, and marks the gate as down. So the gate drains the body: a short one before it sends the error, and a
+// long one afterwards.
 const (
 	shortBody     = 256 << 10
 	lingerTimeout = 10 * time.Second

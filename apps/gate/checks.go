@@ -22,8 +22,8 @@ const (
 )
 
 // Checks runs the gate's readiness checks, which do I/O. A check fails if the gate cannot serve requests at all, or cannot store
-// a revocation, and the remaining checks are then skipped. If there are only warnings, holders can still revoke, so the gate
-// should stay in service. The messages are meant for the operator, and can contain internal addresses.
+// a revocation. After a failure, the remaining checks are skipped. If there are only warnings, holders can still revoke, so the
+// gate should stay in service. The messages are meant for the operator, and can contain internal addresses.
 func (g *Gate) Checks(ctx context.Context) readiness.List {
 	journalWarnings, err := g.guard.Check(ctx)
 	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}
@@ -84,7 +84,7 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	return h.warnings
 }
 
-// checkStore returns the store's warnings, or failureWarning with the cause if the check fails.
+// checkStore returns the store's warnings. If the check itself fails, it returns failureWarning with the cause.
 func checkStore(ctx context.Context, store any, log *slog.Logger, failureWarning string) []string {
 	checker, ok := store.(storage.Checker)
 	if !ok {

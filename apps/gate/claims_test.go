@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// claimScene has a gate in front of an upstream with an existing folder, and Carol, who is not yet a customer. The upstream omits
-// one of the folder's files from listings, so a move leaves that file behind.
+// claimScene has a gate, an upstream with an existing folder, and Carol, who is not yet a customer. The upstream omits one of the
+// folder's files from listings, so a move leaves that file behind.
 type claimScene struct {
 	*backupScene
 	server *contractServer

@@ -52,8 +52,8 @@ type Customer struct {
 	Months []Usage `json:"months"` // oldest first; omits months with neither traffic nor data
 }
 
-// StatusIn returns the customer's status for billing a month, such as 2026-07. If Status is "active" or "left", it returns "left"
-// if the customer was away for that whole month, and "active" otherwise. It returns any other Status unchanged.
+// StatusIn returns the customer's status for billing a month, such as 2026-07. A Status other than "active" or "left" is returned
+// unchanged. For those two, the result is "left" if the customer was away for the whole month, and "active" otherwise.
 func (c Customer) StatusIn(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status
@@ -69,15 +69,15 @@ func (c Customer) StatusIn(month string) string {
 	return "active"
 }
 
-// CustomerAbsence is a period during which a customer had left the vault. A customer has left if they have no folder here, if their
-// passport lists none of their folders here, or if their passport is closed.
+// CustomerAbsence is a period during which a customer was away from the vault. A customer is away if they have no folder here, if
+// their passport lists none of their folders here, or if their passport is closed.
 type CustomerAbsence struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
-// absencesOf returns the periods during which a customer had left. An earlier release did not record when the last folder was
-// deleted. In that case the absence begins with the last month in which the customer had any usage.
+// absencesOf returns the periods during which a customer was away. An earlier release did not record when a customer's last
+// folder was deleted. If that time is missing, the absence begins with the last month in which the customer had any usage.
 func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []CustomerAbsence) {
 	for _, span := range c.Away {
 		all = append(all, CustomerAbsence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})

@@ -22,8 +22,8 @@ import (
 // This file has the provider's operations on customers: invite, list, change, block and purge.
 //
 // A customer's account is the row with their usage and status. The trash keeps deleted files for some days. Blocks, purges and
-// erases are also written to the revocation journal, which is replayed if the store is restored from a backup or loses commits (a
-// rollback).
+// erases are written to both the store and the revocation journal. The journal is replayed if the store is restored from a backup
+// or loses commits (a rollback).
 
 // Customers provides the operations with which a provider manages its customers. A rejected operation returns a *grant.Error
 // whose reason is defined in package vault.
@@ -68,7 +68,7 @@ func (cs *Customers) CancelInvitation(ctx context.Context, id string) error {
 }
 
 // Each calls fn for each customer in passport order, and stops at the first error. It starts after the given passport, or at the
-// beginning if that is empty. Along the way it queries the registries, for at most 100 customers a second, to find those who have
+// beginning if that is empty. It also queries the registries, for at most 100 customers a second, to find the customers who have
 // closed their passports or moved away. Traffic counts from other gates are up to a minute old.
 func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
@@ -141,9 +141,9 @@ func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, ed
 	})
 }
 
-// PurgeTrash permanently removes the versions that a customer has deleted or overwritten so far, which frees quota. It has no
-// HTTP route, because a thief with the customer's device could then destroy the data. A restore with the journal purges the
-// same versions again.
+// PurgeTrash permanently removes the file versions that a customer has deleted or overwritten so far, which frees quota. It has
+// no HTTP route, because such a route would let a thief with the customer's device destroy the data. After a restore, replaying
+// the revocation journal purges the same versions again.
 func (cs *Customers) PurgeTrash(ctx context.Context, passport registry.ID) error {
 	if err := cs.readOnly.Check(); err != nil {
 		return err

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrFilesMayRemain means that an upstream may still hold the files of an erased customer or a removed folder, because it cannot
-// list folders or has failed the gate's test. The wrapping error names the folders.
+// ErrFilesMayRemain means that an upstream may still hold the files of an erased customer or a removed folder. Either the
+// upstream cannot list folders, or it has failed the gate's test. The wrapping error names the folders.
 var ErrFilesMayRemain error = files.ErrFilesMayRemain
 
 type EraseResult struct {
@@ -25,15 +25,17 @@ type EraseResult struct {
 }
 
 // Erase ends a customer's grants, and permanently removes their folders, files, trash, grants, receipts, profile and usage. It
-// also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. A restore with the
-// journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase. ErrFilesMayRemain
-// means that the gate has done all it can, and each call returns that error until ConfirmFoldersDeleted is called.
+// also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. After a restore,
+// replaying the revocation journal erases the customer again. After a failure the customer stays blocked, and background
+// maintenance finishes the erase. ErrFilesMayRemain means that the gate has done all it can. Each call returns that error until
+// ConfirmFoldersDeleted is called.
 //
-// If the customer has moved away, their grants are stopped rather than revoked. Deciding that requires a fresh proof of the
-// passport. During an outage of its registry, Erase deletes the files and fails, and the gate finishes the erase once the
-// registry responds. If the response proves nothing, all grants are stopped.
+// If the customer has moved away, their grants are not revoked, but stopped: they fail with grant.StrandGone. To know whether the
+// customer has moved, the gate needs a fresh proof of the passport. During an outage of the passport's registry, Erase deletes
+// the files and fails, and the gate finishes the erase once the registry responds. If the response proves nothing, all grants are
+// stopped.
 //
-// Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data about the
+// Each gate has its own cache of records, so call Erase at every gate. Erase reports whether the stores had any data about the
 // customer.
 //
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
@@ -49,8 +51,8 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	return done.Known, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsSmallVault is true, it leaves the search
-// for the customer's orphans, invitations and other leftover data to a background scan, which handles all pending erasures
+// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsSmallVault is true, it does not search for
+// the customer's orphans, invitations and other leftover data. A background scan does that later, for all pending erasures
 // together.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
 	small, _ := cs.IsSmallVault(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
@@ -73,7 +75,7 @@ func (cs *Customers) IsSmallVault(ctx context.Context) (bool, error) {
 // leaves that search to the background.
 func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
-	if errors.Is(err, grants.ErrUndecided) { // the erase needs a proof of the passport, but the blobs can be deleted already
+	if errors.Is(err, grants.ErrUndecided) { // finishing the erase needs a proof of the passport, but deleting the blobs does not
 		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunJobs(ctx)
 	}
 	if err == nil && !known {

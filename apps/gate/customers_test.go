@@ -123,8 +123,8 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 	})
 }
 
-// Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, here 70 bytes.
-// Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
+// Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, which makes 70
+// bytes here. Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
 func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 })
@@ -162,8 +162,8 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	})
 }
 
-// checkMonthlyUsage checks the metered usage of an idle month and a busy one. Alice must have only a.txt. Requests may be served
-// by any of the gates.
+// checkMonthlyUsage checks the metered usage of an idle month and a busy one. When it is called, Alice's only file must be a.txt.
+// Requests may be served by any of the gates.
 func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	ctx := s.Context()
 	large := strings.Repeat("x", 300_000)
@@ -201,8 +201,7 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	s.send(shop, "GET", s.path+"/b", "", "Range", "bytes=0-9")
 	all := months()
 
-	// a.txt has 5 bytes. In the busy month, Received is 2*300,000 + 3, Peak is that plus 5, and Sent is 4*300,000 + 10 +
-	// 5.
+	// a.txt has 5 bytes. In the busy month, Received is 2*300,000 + 3, Peak is Received + 5, and Sent is 4*300,000 + 10 + 5.
 	s.equal("idle month", all[len(all)-2], gate.Usage{Month: idle, Peak: 5})
 	s.equal("busy month", all[len(all)-1], gate.Usage{Month: busy, Peak: 600_008, Sent: 1_200_015, Received: 600_003})
 }
@@ -230,7 +229,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 	})
 }
 
-// A sweep removes a grant and its receipts once the grant has been expired for KeepGrants. The grant named old lasts one day.
+// Maintenance removes a grant and its receipts once KeepGrants has passed since the grant expired. The grant "old" lasts one day.
 func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -253,7 +252,7 @@ func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 		s.restart(func(c *gate.Config) { c.KeepGrants = 30 * day })
 		wantEvents("granted granted read read revoked")
 
-		// Now the old grant expired more than 30 days ago.
+		// After this, the old grant has been expired for more than 30 days.
 		s.AdvanceClock(20 * day)
 		wantEvents("granted read revoked")
 		s.equal("grants", len(must(s.holder().Holder(ctx)).Grants), 1)
@@ -284,7 +283,7 @@ func TestStoreMigrationLosesNothing(t *testing.T) {
 	})
 }
 
-// checkMigration migrates the gate to the empty store rows, and checks that nothing is lost.
+// checkMigration migrates the gate to the given empty store, and checks that nothing is lost.
 func checkMigration(s *journalScene, rows storage.Rows) {
 	ctx := s.Context()
 	live := s.giveGrant(nil)

@@ -36,7 +36,7 @@ func (s *scene) editRow(key string, edit func([]byte) []byte) {
 	}))
 }
 
-// asLegacyRow drops the row's fields that earlier releases do not know, as those releases do when they write a row.
+// asLegacyRow drops the fields that earlier releases do not know. Those releases drop them too whenever they rewrite a row.
 func asLegacyRow(value []byte) []byte {
 	var members map[string]cbor.RawMessage
 	must(0, cbor.Unmarshal(value, &members))
@@ -242,7 +242,7 @@ func TestIntegrityCheckAddsChecksumsToLegacyRows(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
-		s.noError(s.vault.Gate.StopBackground(ctx)) // or the background integrity check would race with the test's
+		s.noError(s.vault.Gate.StopBackground(ctx)) // otherwise the background integrity check would race with the one below
 		g := s.giveGrant(nil)
 		s.noError(s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")

@@ -33,10 +33,10 @@ type dataHandlers struct {
 	upstream bool // the files are at an upstream
 }
 
-// serve chooses the handler by the request's token and method. route is the URL's path, relative to the gate's base URL.
+// serve chooses the handler by the request's token and method. The route is the URL's path, relative to the gate's base URL.
 //
-// route is decoded once, so the %2F of a generated client is a slash in it. Never decode it again, or clean it: the access
-// check and the backend must see the same path.
+// The route has been decoded once, so a %2F, as generated clients send it, is already a slash. Never decode it again, or clean
+// it: the access check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	b, err := h.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
@@ -69,8 +69,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 
 	// A name such as "é" has two Unicode spellings. A read matches the file under either spelling. A write matches the other
-	// spelling only if the request opts in. The reason is that older wallets copy both spellings as separate files when they move
-	// a strand, and neither copy may overwrite the other.
+	// spelling only if the request opts in. When older wallets move a strand, they copy both spellings as separate files, and
+	// neither copy may overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
@@ -85,8 +85,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	w := &transfer{call: c}
 
-	// A move to another vault makes the folder read-only. The blob backend checks that when it commits. A write to an upstream is
-	// outside any transaction, so check now, and again before the response begins.
+	// A move to another vault makes the folder read-only. The blob backend checks for that when it commits. A write to an
+	// upstream has no transaction, so check now, and again before the response begins.
 	if !reading && h.upstream {
 		if err := writable(); err != nil {
 			return err
@@ -181,13 +181,14 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 	})
 }
 
-// read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
+// read sends a file or a listing under a grant. It calls the begin function before the first byte of a successful response.
 func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func() error) error {
 	c.holder = a.Row.Content.Iss
 	at, err := rows.LocateFile(a.Row.Content.Iss, a.Facts.Path, route)
 	p := a.Row.Content.Permission
 
-	// A grant with shapes covers only certain kinds of records, which files.ServeFilteredByShape selects by their exact names.
+	// Do not try the other Unicode spelling if the grant has shapes. Such a grant covers only certain kinds of records, and
+	// files.ServeFilteredByShape selects those by their exact names.
 	if err == nil && len(p.Shapes) == 0 {
 		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
 	}

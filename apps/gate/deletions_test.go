@@ -94,7 +94,8 @@ func isDeletion(n ast.Node) bool {
 	case "BeginErase", "CleanFiles", "Erase", "EraseUnknown", "runErase":
 		return true
 	case "Delete", "delete", "Remove", "remove", "RemoveAll":
-		// Exclude deletions of rows and temporary files, which have one argument, or take a transaction t instead of a context.
+		// Exclude deletions of rows and temporary files. Such calls have one argument, or their first argument is a transaction
+		// named t.
 		return len(call.Args) > 1 && !isName(call.Args[0], "t")
 	case "Write": // without a body, files.Backend.Write deletes
 		return len(call.Args) == 4 && isName(call.Args[3], "nil")

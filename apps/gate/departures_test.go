@@ -10,8 +10,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A customer is billed as "active" up to the month in which their last folder goes out of use, and as "left" after it. Alice
-// joins in January 2000, when synctest's clock starts, and acts in February. In April, the provider bills all four months.
+// A customer is billed as "active" up to and including the month in which they stop using their last folder, and as "left"
+// afterwards. Alice joins in January 2000, when synctest's clock starts, and each case has her do something in February. In
+// April, the provider bills all four months.
 func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	t.Parallel()
 	const stays, leaves = "active active active active", "active active left left"
@@ -24,7 +25,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	}{
 		"deletes her last place": {february: deleteFolder, april: nil, bills: leaves},
 		"moves without telling the gate": {
-			// Swapping the strand for nothing removes it from the passport.
+			// An empty replacement removes the strand from the passport.
 			february: func(s *journalScene) { s.alice.SwapStrand(s.strand.Digest, "") },
 			april:    nil,
 			bills:    leaves,

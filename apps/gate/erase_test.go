@@ -108,7 +108,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
 		s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
-		s.AdvanceClock(2 * time.Hour) // must follow Fail, or background work could refresh Alice's cached record
+		s.AdvanceClock(2 * time.Hour) // after SetFault, so that background work cannot refresh Alice's cached record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
 		s.World.SetFault(s.alice.ID, nil)
@@ -125,8 +125,8 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 			s.equal(trace+" is on disk", filesWith(data, trace) != "", true)
 		}
 
-		// Add many rows. Later writes overwrite a few of the store's free pages by chance, but not this many, so the erase itself
-		// must wipe them.
+		// Add many rows. Later writes may overwrite a few of the store's free pages by chance, but not this many. The test then
+		// passes only if the erase itself wipes them.
 		s.noError(g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
 		cached := func() bool { // the cache is compressed, so filesWith cannot search it
 			key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))
@@ -140,7 +140,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(g.Backup(ctx, &after, true))
 		s.noError(os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600))
 
-		// isErased checks that Alice is gone. The one remaining blob is Bob's a.txt, of five bytes.
+		// The isErased helper checks that Alice is gone. The one remaining blob is Bob's a.txt, of five bytes.
 		isErased := func(data string) {
 			s.Helper()
 			s.wantReason(grant.Revoked, s.read(s.shopSession(live)))
@@ -208,7 +208,7 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 		s.equal("status", s.customer().Status, "erasing")
 		s.wantReason(vault.Blocked, s.put("b", "b"))
 
-		// A later sweep completes it.
+		// A later maintenance run completes the erase.
 		down.Store(false)
 		s.AdvanceClock(time.Hour)
 		s.noError(s.vault.Gate.RunMaintenance(ctx))
@@ -217,8 +217,8 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 	})
 }
 
-// An erase removes the holder's folders before the trash. If it is interrupted in between, a folder's path may be assigned to
-// another customer.
+// An erase removes the holder's folders first, and then the trash. If it is interrupted between the two, the provider can assign
+// a removed folder's path to another customer.
 func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -252,8 +252,8 @@ func TestCompanyKeepsReceiptsWhenErasedAsCustomer(t *testing.T) {
 	})
 }
 
-// An erase strips the paths and links from a grant's row. The grant's company must still be able to learn how the grant ended,
-// but no one else may.
+// An erase strips the paths and links from a grant's row. The grant's company, and no one else, must still be able to learn how
+// the grant ended.
 func TestCompanyCanQueryEndedGrantAfterCustomerIsErased(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)

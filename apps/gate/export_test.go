@@ -88,7 +88,7 @@ func DecodesAsLiveGrant(key string, value []byte) bool {
 	return err == nil && row.IsLive()
 }
 
-// AddFiles adds n files to a folder, each with the content of its a.txt. They do not count towards any quota.
+// AddFiles adds n files to a folder, each with the same content as the folder's a.txt. They do not count towards any quota.
 func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
 	return g.store.Update(ctx, "", func(t *rows.Txn) error {
 		f := t.File(rows.FileLocation{Path: path, Name: "a.txt"})
@@ -99,8 +99,8 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 	})
 }
 
-// CopyGrants fills the store with n grants for a benchmark. Copy i duplicates, under a new name, all rows of the grant that the
-// token tokenOf(i) belongs to. CopyGrants returns tokens for the first few copies; sample is their number.
+// CopyGrants fills the store with n grants for a benchmark. To make grant i, it finds the grant that tokenOf(i) belongs to, and
+// copies all its rows under a new name. The argument "sample" says for how many of the first copies it returns a token.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)
@@ -109,7 +109,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 		order[i] = i
 	}
 
-	// Decoding and signing tokens read the store, so prepare both before the update transactions.
+	// Decoding a token and signing one both read the store, so do those reads before the update transactions.
 	secret, err := g.secrets.SigningKey(ctx)
 	if err != nil {
 		return nil, err
@@ -163,7 +163,8 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	return sealed, nil
 }
 
-// CountChanges counts the pending file changes for the grant feed, except those whose access checks cannot be decided yet.
+// CountChanges counts the pending file changes for the grant feed. It skips a change if the gate cannot yet decide whether the
+// company has access.
 func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.CountAllPendingChanges(ctx) }
 
 // CustomerID returns the passport of the i-th customer that AddCustomers creates.
@@ -175,8 +176,8 @@ func folderOfCustomer(i int) rows.Folder {
 	return rows.Folder{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
 }
 
-// AddCustomers fills the store with n customers. Each has a folder with filesEach empty files, named "0", "1" and so on. It calls
-// blob with the name of each file's blob, so that the caller can store the blob if needed.
+// AddCustomers fills the store with n customers. Each has a folder with filesEach empty files, named "0", "1" and so on. It
+// passes the name of each file's blob to the callback, so that the caller can store the blob if needed.
 func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(name string)) error {
 	add := func(t *rows.Txn, p rows.Folder) {
 		p.Usage = rows.Usage{Places: 1, Files: int64(filesEach)}

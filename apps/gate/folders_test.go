@@ -74,8 +74,8 @@ func (s *scene) folders(filter gate.FolderFilter) (all []gate.FolderInfo) {
 	return all
 }
 
-// Of four folders, "purchases" (from the scene) and "quiet" are empty but in the passport, and "filled" has a file. Only "unused"
-// is both empty and not in the passport.
+// There are four folders. "purchases" (from the scene) and "quiet" are empty, but are in the passport. "filled" has a file. Only
+// "unused" is empty and also missing from the passport.
 func TestSweepRemovesOnlyUnusedEmptyFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -286,7 +286,7 @@ func TestListingsHandleSubfoldersAndPagination(t *testing.T) {
 	})
 }
 
-// fullRows is a store whose commits fail while full is set.
+// fullRows is a store whose commits fail while its "full" flag is set.
 type fullRows struct {
 	storage.Rows
 	full atomic.Bool

@@ -45,7 +45,7 @@ type Gate struct {
 	now    func() time.Time
 	store  rows.Store
 
-	journal     *journal.File // owned by guard
+	journal     *journal.File // owned by the guard field
 	guard       *rollback.Guard
 	ownership   *ownership.DeletionGuard
 	parties     *lookups.Resolver
@@ -105,7 +105,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 
 	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
-	// serving: the gate never accepts a permanent secret anyway, and retries this step in the background.
+	// serving. That is safe, because the gate never accepts a permanent secret, and it retries this step in the background.
 	if err := g.secrets.SaveKnownKeyTheft(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
@@ -131,8 +131,8 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 		return rows.Identity{}, err
 	}
 
-	// The marker file identifies the store that the gate used last. A different store is accepted only if it has all of that
-	// store's data.
+	// The marker file identifies the store that the gate used last. A different store is accepted only if it has all of the
+	// previous store's data.
 	marker, err := rollback.MarkerFileOf(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
@@ -203,7 +203,7 @@ func (g *Gate) Issuer() string {
 	return ""
 }
 
-// FollowLag returns resolver.Resolver.FollowLag of the gate's resolver, for the countries in Config.Resolver.Follow.
+// FollowLag returns the lag of the gate's resolver for each country in Config.Resolver.Follow. See resolver.Resolver.FollowLag.
 func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.FollowLag() }
 
 // ResolverStats returns the per-country statistics of the gate's resolver.

@@ -54,8 +54,8 @@ func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
 	return s
 }
 
-// counts returns a function that polls the grant feed. Each poll returns the total change count of every grant that has new
-// changes.
+// counts returns a function that polls the grant feed. For each grant that has new changes, a poll returns the grant's total
+// number of changes so far.
 func (s *scene) counts() func() string {
 	var after string
 	return func() string {
@@ -128,7 +128,7 @@ func TestUnresponsiveCompanyDoesNotDelayRevocation(t *testing.T) {
 		synctest.Wait()
 		must(s.holder().Revoke(t.Context(), g.Name))
 
-		// The revocation has returned while the first notice still hangs.
+		// The call to revoke has returned, although the first notice is still hanging.
 		s.equal("notices begun", began.Load(), int64(1))
 		s.equal("notices ended", ended.Load(), int64(0))
 	})
@@ -279,7 +279,7 @@ func (s *scene) restoreFrom(backup []byte) {
 func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		wait := func(d time.Duration) { // Pass alone is not enough, because a restore reads time.Now
+		wait := func(d time.Duration) { // AdvanceClock alone is not enough, because a restore reads time.Now
 			time.Sleep(d)
 			s.AdvanceClock(0)
 		}
@@ -304,7 +304,7 @@ func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
 		s.noError(s.vault.Gate.CountChanges(t.Context()))
 		all, ahead, _ := s.readGrantFeed("")
 
-		// The operator first restores the older backup, and the shop reads a receipt that only this store has.
+		// The operator first restores the older backup. The shop then reads a receipt that exists only in that restored store.
 		s.restoreFrom(older)
 		wait(2 * time.Minute)
 		s.giveGrant(nil)
@@ -338,7 +338,7 @@ func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
 			s.equal("full rewind for a cursor "+name, fmt.Sprint(page.Reset, len(page.Receipts)), fmt.Sprint(true, len(now)))
 		}
 
-		// A page with Reset must have no receipts, because a client would mistake them for the first receipts of their grants.
+		// A page with Reset must have no receipts, because a client would mistake each one for the first receipt of its grant.
 		s.equal("receipts beside Reset", len(must(s.grantee().News(t.Context(), ahead)).Receipts), 0)
 	})
 }

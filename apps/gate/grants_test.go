@@ -23,8 +23,8 @@ import (
 
 const day = 24 * time.Hour
 
-// A grant lets a shop read Alice's folder until she revokes it, and both can list a receipt for each event. The scene's folder
-// starts with the file a.txt, which s.read fetches.
+// A grant lets a shop read Alice's folder until she revokes it. Both Alice and the shop can list a receipt for each event. The
+// scene's folder starts with the file a.txt, which s.read fetches.
 func TestGrantAllowsReadsUntilRevoked(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -136,8 +136,8 @@ func TestAppendGrantAllowsOnlyNewFilesWithinQuota(t *testing.T) {
 		s.wantReason(grant.OutsideGrant, shop.Put(ctx, s.path, "a.txt", textUpload("x")))
 		s.wantReason(grant.OutsideGrant, shop.Delete(ctx, s.path, "a.txt"))
 
-		// The quota is two files, and ten bytes in all. "bicycle" has used seven, so "bell" is too long, and "b" is a
-		// third file.
+		// The quota is two files, and ten bytes in all. The content "bicycle" has used seven bytes, so "bell" is too long. The
+		// upload "b" would be a third file.
 		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, textUpload("bell"))))
 		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, vault.Upload{Body: io.MultiReader(strings.NewReader("bell")), Size: -1})))
 		s.noError(errOf(shop.Append(ctx, s.path, textUpload("a"))))
@@ -201,7 +201,7 @@ func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 	})
 }
 
-// Only the holder can replace a grant, and only with a deposited grant that names it as its predecessor.
+// Only the holder can replace a grant. The successor must already be deposited, and must name the old grant as its predecessor.
 func TestReplacingGrantRequiresHolderAndDepositedSuccessor(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
@@ -233,7 +233,7 @@ func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 
-		// Another holder and another company cannot revoke. Neither can the shop with its read token for the grant.
+		// Neither another holder nor another company can revoke the grant. The shop cannot revoke it with its read token either.
 		s.wantReason(vault.NotFound, errOf(s.Passport().SessionAt(s.vault).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
@@ -323,7 +323,7 @@ func TestRevocationAbortsRunningTransfers(t *testing.T) {
 	})
 }
 
-// revokingWriter is a ResponseWriter that calls revoke before each write.
+// revokingWriter is a ResponseWriter that calls its revoke function before each write.
 type revokingWriter struct {
 	*httptest.ResponseRecorder
 	revoke func()

@@ -209,7 +209,7 @@ func (h *handlers) removeCopied(c *call, id string) error {
 		return err
 	}
 
-	const maxBody = vault.MaxCopied * 8 << 10 // a name has up to 1,024 bytes, and JSON may escape each as six
+	const maxBody = vault.MaxCopied * 8 << 10 // a name has up to 1,024 bytes, and a JSON escape takes six bytes for one
 	body, err := c.body(wire.TypeJSON, maxBody)
 	if err != nil {
 		return err

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Each error response carries the header that HTTP or OAuth prescribes for it. A case whose field "as" is nil sends no session
-// token. Alice's a.txt has five bytes, and her quota is ten.
+// Each error response carries the header that HTTP or OAuth prescribes for it. If a case's "as" field is nil, its request has no
+// session token. Alice's a.txt has five bytes, and her quota is ten bytes.
 func TestErrorResponsesCarryRequiredHeaders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })

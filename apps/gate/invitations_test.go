@@ -180,8 +180,8 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 	})
 }
 
-// A 0.21.0 wallet sends any invitation code with its request to create a folder. In such a request, the gate must reject a code
-// that carries folders, even though this gate does not require invitations.
+// A 0.21.0 wallet sends whatever invitation code it has with its request to create a folder. The gate must reject that request if
+// the invitation carries folders, even if the gate does not require invitations.
 func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
@@ -196,7 +196,8 @@ func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 			}
 		}
 
-		// A 0.21.0 gate decodes an invitation row as a time. That must fail for this row, so that such a gate fails the request.
+		// A 0.21.0 gate decodes an invitation row as a time. Decoding this row must fail, so that the older gate rejects the
+		// request.
 		s.contains(errOf(rows.ReadPage[int64](t.Context(), rows.NewStore(s.rows), rows.PrefixInvitation, "", 1)).Error(), "damaged")
 
 		// A current wallet does not send the code to a different vault.

@@ -61,8 +61,8 @@ func (s *movingVault) list(urls ...string) {
 	s.vault.Update()
 }
 
-// sessionAt returns the session of a client that sees endpoint as the provider's first endpoint. The client checks the issuer and
-// the token's locations.
+// sessionAt returns a session for a client that believes the given URL is the provider's first endpoint. The client checks the
+// issuer and the token's locations.
 func (s *movingVault) sessionAt(endpoint string) (*vault.Session, error) {
 	g, err := vault.Discover(s.Context(), s.vault.ID, &registry.Record{Endpoints: endpointsAt(endpoint)}, s.Transport)
 	if err != nil {
@@ -100,7 +100,7 @@ func TestGateServesOldAndNewURLAfterEndpointChange(t *testing.T) {
 		"a shorter path": {oldURL + "v1/", oldURL},
 	}
 
-	// Each of these can be the first request from which a gate learns of its new URL.
+	// A gate must be able to learn of its new URL from any of these requests.
 	firstRequests := map[string]func(*movingVault, string){
 		"metadata": func(s *movingVault, to string) { s.noError(s.readAt(to)) },
 		"token":    func(s *movingVault, to string) { s.equal("status", s.tokenStatus(to, to), http.StatusOK) },

@@ -67,7 +67,8 @@ type journalScene struct {
 	dir  string // the directory that holds the journals
 }
 
-// newJournalScene returns a journalScene that runs on synctest's clock. behind is the upstream that stores the files, or nil.
+// newJournalScene returns a journalScene that runs on synctest's clock. The second argument is the upstream that stores the
+// files, or nil.
 func newJournalScene(t *testing.T, behind *upstream.Client) *journalScene {
 	return journalSceneIn(gatetest.NewInBubble(t), behind)
 }
@@ -175,8 +176,8 @@ func (s *scene) undelete(name string) {
 	s.Fatalf("%q is not in the list of deleted items", name)
 }
 
-// prepareAllEntryKinds sets up grants, files and customers. act then makes one change of each kind that the journal records, and
-// check expects that all of them have survived a rollback.
+// prepareAllEntryKinds sets up grants, files and customers, and returns two functions. The first makes one change of each kind
+// that the journal records. The second checks that all those changes have survived a rollback.
 func prepareAllEntryKinds(s *scene) (act, check func()) {
 	ctx := s.Context()
 	revoked, old, live := s.giveGrant(nil), s.giveGrant(nil), s.giveGrant(nil)
@@ -275,8 +276,8 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s.CreateMissingStores(c)
 		journal := must(os.ReadFile(c.Revocations))
 
-		// The journal is passed twice, and each entry must be counted once. act has ended two grants, and made eight other
-		// changes.
+		// The journal is passed twice, but each entry must be counted once. The act function has ended two grants, and made eight
+		// other changes.
 		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs,
 			gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(journal), bytes.NewReader(journal)}}))
 		s.equal("revoked grants", done.Revoked, 2)
@@ -311,8 +312,8 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 	}
 }
 
-// Uploads are not in the journal, so a rollback loses them. The holder is told the period of the loss, whether the gate
-// was running or stopped.
+// Uploads are not in the journal, so a rollback loses them. The holder is told the period of the loss, whether or not the gate
+// was running during the rollback.
 func TestUploadsLostInRollbackAreReportedToHolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
@@ -374,7 +375,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 		revoked, confirmed, waiting := s.giveGrant(nil), s.giveGrant(nil), s.giveGrant(nil)
 		s.noError(s.put("rewritten", "first"))
 
-		// Gate b handles a revocation and stops. Then the store is rolled back.
+		// Gate "b" handles a revocation and stops. Then the store is rolled back.
 		rollBack := s.snapshot()
 		must(s.holder().Revoke(ctx, revoked.Name))
 		s.noError(s.holder().Delete(ctx, s.path, "rewritten"))
@@ -384,7 +385,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 		rollBack(withReconnect)
 		s.checkForRollback()
 
-		// Gate a cannot know what b's journal contains, so it pauses each grant until the holder deposits it again.
+		// Gate "a" cannot know what the journal of gate "b" contains, so it pauses each grant until the holder deposits it again.
 		s.wantReason(grant.Paused, s.read(s.shopSession(revoked)))
 		s.wantReason(grant.Paused, s.read(s.shopSession(waiting)))
 		s.equal("status", must(s.holder().Holder(ctx)).Grants[0].Status, "paused")
@@ -393,7 +394,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 		s.noError(s.read(s.shopSession(s.giveGrant(nil))))
 		s.noError(s.put("rewritten", "newer than its delete"))
 
-		// Gate b returns, and replays its journal.
+		// Gate "b" returns, and replays its journal.
 		s.start("b")
 		s.routeTo(a)
 		s.checkForRollback()

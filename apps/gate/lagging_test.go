@@ -12,7 +12,7 @@ import (
 )
 
 // A second gate knows the passport and the company only from the shared store. It queries a registry node that has not seen them
-// yet, and must not conclude that they no longer exist.
+// yet. The gate must not conclude that they no longer exist.
 func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -27,13 +27,13 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
 				w := gatetest.NewInBubble(t)
 
-				// The lagging node keeps the registry's present state, from before Alice and the shop are registered.
+				// The lagging node is frozen at the registry's current state, in which Alice and the shop are not yet registered.
 				lagging := w.LaggingNodeFault(c.catchesUp)
 				s := sceneIn(w, nil)
 				g := s.giveGrant(nil)
 
 				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
-					// The lagging node serves only this record. The new gate starts with an empty cache.
+					// Only lookups of this record go to the lagging node. The new gate starts with an empty cache.
 					w.SetFault(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 					sibling := s.vault.StartAnotherGate()

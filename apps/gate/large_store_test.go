@@ -65,8 +65,8 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 	return counter.scans.Load()
 }
 
-// Replaying a deletion costs one scan of all accounts. The first start skips that if the restore has already replayed
-// the gate's whole journal. In every case, the deleted file stays deleted.
+// Replaying a deletion costs one scan of all accounts. The first start skips that scan if the restore has already replayed the
+// gate's whole journal. In every case, the deleted file stays deleted.
 func TestStartupSkipsJournalThatRestoreHasReplayed(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -119,7 +119,7 @@ func TestReplayOfLongJournalScansAccountsOnce(t *testing.T) {
 		journal := string(must(os.ReadFile(to.Revocations))) + gate.EraseJournalLine(1) + gate.DeletionJournalLine(0, "0") +
 			strings.Repeat(gate.DeletionJournalLine(0, "gone"), 100_000) + gate.DeletionJournalLine(0, "1") + gate.DeletionJournalLine(2, "0")
 
-		// Of the three customers' six files, the journal leaves one.
+		// The journal deletes five of the three customers' six files.
 		counter := &scanCounter{Rows: to.Rows}
 		options := gate.RestoreOptions{Journals: []io.Reader{strings.NewReader(journal)}, TempDir: t.TempDir()}
 		must(gate.Restore(t.Context(), bytes.NewReader(backup), counter, nil, options))

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// PassportAlias returns the hash that replaces a passport ID in the server log and the revocation journal, because both are kept after a
-// customer is erased.
+// PassportAlias returns the hash that replaces a passport ID in the server log and the revocation journal. They must not contain
+// the ID itself, because both are kept after a customer is erased.
 func PassportAlias(passport registry.ID) string { return rows.PassportAlias(passport) }
 
 // aliasHandler is a slog.Handler that replaces DIDs in the attributes "error" and "row" with their aliases.

@@ -21,8 +21,8 @@ const (
 	PartJournal = rollback.PartJournal
 )
 
-// consentLife is how long Config.AcceptLoss stays valid. The store records each use, but that record disappears if the store
-// itself is lost.
+// consentLife is how long Config.AcceptLoss stays valid. The store records each use of the setting, but that alone cannot prevent
+// reuse, because the store itself may be lost.
 const consentLife = 24 * time.Hour
 
 // usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.
@@ -68,8 +68,8 @@ func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 	return nil
 }
 
-// use records in the store that the consent has been used. If it accepts a loss of files, later startup checks skip the files
-// written before that loss.
+// use records in the store that the consent has been used. If the consent covers a loss of files, later startup checks skip the
+// files written before that loss.
 func (c consent) use(ctx context.Context, s rows.Store) error {
 	if len(c.parts) == 0 {
 		return nil
@@ -97,16 +97,16 @@ func (g *Gate) JournalLossAcceptedAt(ctx context.Context) (time.Time, error) {
 	return time.Unix(used[PartJournal], 0), err
 }
 
-// SuspendGrants makes Checks fail and rejects every access under a grant, until the gate is restarted. Call it if the gate may
-// have lost revocations. Holders are still served.
+// SuspendGrants makes the gate fail its readiness checks and reject every access under a grant, until it is restarted. Call it if
+// the gate may have lost revocations. Holders are still served.
 func (g *Gate) SuspendGrants(cause string) {
 	const refusal = "this vault may have lost revocations, and waits for its provider: try again later"
 	g.access.BlockErr.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
 	g.suspended.Store(new(rollback.WrongStoreError(g.now(), rollback.MissingData{Part: PartJournal, Cause: cause})))
 }
 
-// CheckGrantsNotSuspended returns nil unless SuspendGrants was called. The error gives the cause, and the flag that accepts the
-// loss.
+// CheckGrantsNotSuspended returns nil unless SuspendGrants was called. The error gives the cause, and names the flag with which
+// the operator can accept the loss.
 func (g *Gate) CheckGrantsNotSuspended() error {
 	if held := g.suspended.Load(); held != nil {
 		return *held

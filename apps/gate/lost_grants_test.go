@@ -40,7 +40,7 @@ func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
 		last := renew(replaced)
 		must(s.holder().Revoke(ctx, last.Name))
 
-		// A gate cannot verify a successor at another provider, so a holder can claim that the successor has any grant's name.
+		// A gate cannot verify a successor at another provider, so a holder can name any grant as the successor.
 		elsewhere := *revoked
 		elsewhere.Aud = s.shop.ID
 		must(s.holder().Replace(ctx, movedAway.Name, &elsewhere))
@@ -85,7 +85,7 @@ func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
 				Successor grant.Name   `json:"successor"`
 			}
 			s.noError(json.Unmarshal([]byte(body), &got))
-			if answer.StatusCode == http.StatusUnauthorized { // OAuth's invalid_client has no reason
+			if answer.StatusCode == http.StatusUnauthorized { // OAuth's invalid_client error carries no grant.Reason
 				got.Reason = vault.Unauthorised
 			}
 			if got.Reason != test.want || got.Successor != test.successor {

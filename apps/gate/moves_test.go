@@ -21,7 +21,7 @@ func (s *scene) freeze() {
 	s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop.ID, Path: "s/new"}, Freeze: true})))
 }
 
-// lastByte is a reader that calls the function, and then returns one final byte.
+// lastByte is a function that acts as a reader. Read calls the function, and then returns one final byte.
 type lastByte func()
 
 func (f lastByte) Read(p []byte) (int, error) {
@@ -36,8 +36,8 @@ func TestFolderFrozenForMoveRejectsWrites(t *testing.T) {
 		ctx := s.Context()
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
 
-		// slow returns an upload that freezes the folder before its last byte. The upload is large enough that the client sends
-		// the body only after the gate has admitted the request.
+		// The slow helper returns an upload that freezes the folder before its last byte is sent. The upload is large, so the
+		// client sends the body only after the gate has admitted the request.
 		slow := func() vault.Upload {
 			const size = 1<<20 + 1
 			return vault.Upload{Body: io.MultiReader(io.LimitReader(zeroes{}, size), lastByte(s.freeze)), Size: size + 1}
@@ -96,7 +96,7 @@ func TestDestinationGateValidatesMoveAndEnforcesQuota(t *testing.T) {
 		s.wantReason(vault.TooLarge, errOf(ask(vault.Room{Bytes: 60, Largest: 51})))
 		s.equal("places", len(must(s.holder().Places(t.Context()))), 1)
 
-		// A move that just fits gets a folder, which Sweep keeps even though it stays empty.
+		// A move that just fits gets a folder. Maintenance does not remove that folder, even though it stays empty.
 		place := must(ask(vault.Room{Files: 9, Bytes: 95, Largest: 50}))
 		s.AdvanceClock(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))

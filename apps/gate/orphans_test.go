@@ -40,8 +40,8 @@ func (s storeScene) storedFiles() string {
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "hello" || text == "a.txt" }), " ")
 }
 
-// addFolderWithFile creates a folder with one file for a passport. word is used as the folder's id, the file's name and its
-// content.
+// addFolderWithFile creates a folder with one file for a passport. The given word serves as the folder's id, the file's name and
+// the file's content.
 func (s storeScene) addFolderWithFile(p gatetest.Passport, word string) (path string) {
 	path = must(p.SessionAt(s.vault).Place(s.Context(), word, "")).Path
 	s.noError(p.SessionAt(s.vault).Put(s.Context(), path, word, textUpload(word)))
@@ -82,7 +82,7 @@ func checkPurgeSurvivesRestore(s storeScene) {
 	c := s.customer()
 	s.equal("places", c.Places, int64(1))
 
-	// The live bytes are those of a.txt ("hello"), and the deleted ones those of "unpurged".
+	// The live bytes come from a.txt, which contains "hello". The deleted bytes come from the file "unpurged".
 	s.equal("bytes", c.Bytes, int64(5))
 	s.equal("deleted bytes", c.DeletedBytes, int64(8))
 
@@ -92,7 +92,7 @@ func checkPurgeSurvivesRestore(s storeScene) {
 	s.equal("file names", s.fileNames(), "a.txt overwritten")
 }
 
-// checkEraseRemovesOrphans checks that an erase removes the orphans of that customer, and no others.
+// checkEraseRemovesOrphans checks that an erase removes the erased customer's orphans, and no others.
 func checkEraseRemovesOrphans(s storeScene) {
 	ctx := s.Context()
 	bob := s.Passport()
@@ -133,8 +133,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.equal("traceable orphan", all[1], bobOrphans[0])
 }
 
-// checkReplayedEraseRemovesOrphans checks that a replayed erase removes the restored rows and an orphan of the erased customer,
-// but not the data that the customer stored after joining again.
+// checkReplayedEraseRemovesOrphans checks that a replayed erase removes the customer's restored rows and orphan. It must keep the
+// data that the customer stored after joining again.
 func checkReplayedEraseRemovesOrphans(s storeScene) {
 	ctx := s.Context()
 	backup := s.backup(false)

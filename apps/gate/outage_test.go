@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record).
-// After fail is called, the given fault writes the responses for that record instead.
+// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record). Its
+// fail method sets a transportFault, which then writes the responses for one record.
 type auditedTransport struct {
 	auditor *witness.Cosigner
 	next    http.RoundTripper
@@ -34,7 +34,7 @@ type auditedTransport struct {
 	fault  transportFault
 }
 
-// transportFault writes a faulty response. present is the registry's current bundle without a cosignature, and last is the most
+// transportFault writes a faulty response. It is given the registry's current bundle without a cosignature, and then the most
 // recent cosigned bundle.
 type transportFault func(w http.ResponseWriter, present, last []byte)
 

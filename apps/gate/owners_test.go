@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// dump copies all rows of the gate's store, as a database dump would, and returns a Config for the copy, like configOfCopy.
+// dump copies all rows of the gate's store, as a database dump would. Like configOfCopy, it returns a Config for the copy.
 func (s storeScene) dump() gate.Config {
 	c := s.configOfCopy()
 	s.noError(s.vault.Config.Rows.Snapshot(s.Context(), func(from storage.Reader) error {
@@ -70,7 +70,7 @@ func TestClonedGateDeletesNoFilesUntilPromoted(t *testing.T) {
 }
 
 // checkDumpLosesNoFile runs two gates on a dump of the database. In the dump, one file is due for purging, but the original gate
-// still uses that file. The two gates must not delete it.
+// still uses that file. The gates on the dump must not delete it.
 func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	ctx := s.Context()
 	s.noError(s.put("undeleted", "undeleted"))

@@ -121,7 +121,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.noError(s.restoreInto(backup, c))
 	s.start(s.vault.Config)
 
-	// Both gates run. The copy's sweeps delete neither file.
+	// Both gates run. The copy's maintenance deletes neither file.
 	s.AdvanceClock(day + time.Hour)
 	restored := s.startIdleGate(c)
 	for range 2 {

@@ -16,8 +16,8 @@ import (
 )
 
 // afterRegistryRestore runs a test in which the registry, not the gate, is restored and loses a change that the gate has seen.
-// backUp backs the registry up, and returns the function that restores it. The test runs twice: after the restore, requests go
-// to the same gate, or to a new one on the same store.
+// The test's backUp function backs the registry up, and returns a function that restores it. The test runs twice. After the
+// restore, requests go to the same gate in one run, and to a new gate on the same store in the other.
 func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (restore func()))) {
 	t.Parallel()
 	for _, name := range []string{"same gate", "sibling"} {
@@ -39,8 +39,8 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 	}
 }
 
-// A restore of the registry must not give a stolen key its access back. The gate distrusts the passport until the holder signs a
-// new update.
+// A restore of the registry must not let a stolen key regain access. The gate distrusts the passport until the holder signs a new
+// update.
 func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		live := s.giveGrant(nil)
@@ -121,8 +121,8 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 	})
 }
 
-// Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, as it does if the registry
-// was never restored.
+// Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, just as it would without a
+// restore of the registry.
 func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewWithRestorableRegistry(t)

@@ -165,8 +165,8 @@ func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 	})
 }
 
-// addEarlierInvitations stores n invitations as earlier releases did, without the index row for the id. A third are redeemed, and
-// a third have only an expiry time.
+// addEarlierInvitations stores n invitations as earlier releases did, without the row that indexes them by id. A third of them
+// are redeemed, and another third have only an expiry time.
 func (s *scene) addEarlierInvitations(n int) {
 	until := s.Now().Add(day).Unix()
 	s.noError(s.vault.Config.Rows.Update(s.Context(), func(tx storage.Tx) error {

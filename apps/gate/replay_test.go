@@ -15,13 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Each case is the history of one file, written as GATE:ACTION steps for the gates a and b. "a:2" writes version 2, "a:rm"
-// deletes the file, and "a:back2" undeletes version 2. A rollback loses the later steps. The journals then replay the lost
-// deletes and undeletes, but not the writes.
+// Each case is the history of one file, written as GATE:ACTION steps for the gates "a" and "b". "a:2" writes version 2, "a:rm"
+// deletes the file, and "a:back2" undeletes version 2. A rollback loses the later steps. Replaying the journals then repeats the
+// lost deletes and undeletes, but not the writes.
 func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		// The file must end up as version 1 if the last current version was version 1, or a lost version that had overwritten it.
-		// If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
+		// The file must end up as version 1 if the history ends with that version, or with a lost version that overwrote it. The
+		// file must be absent if the holder deleted version 1 itself, or if the last step was a deletion.
 		cases := []struct {
 			kept string // the steps before the snapshot
 			lost string // the steps after the snapshot, which the rollback loses
@@ -100,7 +100,7 @@ func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 		b := s.start("b")
 		s.noError(s.put("f", "kept"))
 
-		// The store loses a delete at gate a, and the matching undelete at gate b.
+		// The store loses a delete at gate "a", and the matching undelete at gate "b".
 		rollBack := s.snapshot()
 		s.routeTo(a)
 		s.noError(s.put("f", "lost"))
@@ -112,7 +112,7 @@ func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 		s.routeTo(a)
 		s.checkForRollback()
 
-		// The holder writes and deletes the file again, before b replays its undelete.
+		// The holder writes and deletes the file again, before gate "b" replays its undelete.
 		s.noError(s.put("f", "newer"))
 		s.noError(s.holder().Delete(ctx, s.path, "f"))
 		s.start("b")
@@ -160,18 +160,18 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 	})
 }
 
-// Gates a and b are both running at first. The steps "start", "stop" and "revoke" apply to gate b. "look" makes gate a read the
-// store, and "leave" stops gate a. Finally the store is rolled back to the snapshot, and only gate a runs.
+// At first, the gates "a" and "b" are both running. The steps "start", "stop" and "revoke" apply to "b". The step "look" makes
+// "a" read the store, and "leave" stops "a". Finally the store is rolled back to the snapshot, and only "a" runs.
 func TestRollbackPausesGrantsOnlyIfWritesMayBeMissing(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, c := range []struct {
 			steps string
 			want  grant.Reason // the expected result of a read under a grant that was never revoked
 		}{
-			// Gate a has seen b stop, and b wrote nothing after the snapshot, so the read succeeds.
+			// Gate "a" has seen "b" stop, and "b" wrote nothing after the snapshot, so the read succeeds.
 			{"stop look snapshot", ""},
 			{"snapshot stop look", ""},
-			// Gate b has revoked a grant after the snapshot, and gate a cannot know which.
+			// Gate "b" has revoked a grant after the snapshot, and gate "a" cannot know which.
 			{"snapshot revoke stop look", grant.Paused},
 			{"stop look snapshot start look revoke", grant.Paused},
 			{"stop look snapshot start revoke stop look", grant.Paused},

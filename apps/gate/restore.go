@@ -24,10 +24,12 @@ const (
 	JournalMissing = backup.JournalMissing
 )
 
-// Restore fills an empty store from a backup. No gate may use the store meanwhile. blobs may be nil if the backup has no files.
-// o.Journals are the journals of all gates that ran since the backup. If a journal that the backup names is missing, or is
-// shorter than it was at the backup, all grants are paused until their holders confirm them. Accesses since the backup are lost,
-// so they do not count against a grant's frequency limit.
+// Restore fills an empty store from a backup. No gate may use the store meanwhile. The blob storage may be nil if the backup has
+// no files.
+//
+// o.Journals lists the revocation journals of all gates that have run since the backup. If a journal named in the backup is
+// missing, or is shorter than it was then, all grants are paused until their holders confirm them. The record of accesses since
+// the backup is lost, so they do not count against a grant's frequency limit.
 //
 // If a gate has used the bucket, Restore first watches the bucket for half a minute, and fails if that gate is still running.
 // Call Gate.PromoteStore once the restored gate replaces the original.
@@ -37,9 +39,9 @@ func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage
 	return backup.Restore(ctx, from, to, blobs, o)
 }
 
-// Migrate is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the backup, so
-// no writes are lost and holders are not warned of any. The gate must start on the new stores with the same journal, which is at
-// path and holds the revocations made since the backup.
+// Migrate is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the backup. No
+// writes are then lost, so holders get no warning of a loss. The path names the gate's revocation journal, which holds the
+// revocations made since the backup. The gate must start on the new stores with that same journal.
 //
 // Migrate rejects a backup that was made while the gate was writable, that refers to another journal, or that is older than the
 // gate's last write.

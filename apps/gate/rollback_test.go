@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Each gate keeps a journal outside the shared store, and replays it after a rollback. Here only the journal of the stopped gate
-// b records that a file was undeleted, so gate a must postpone purging that file.
+// Each gate keeps a journal outside the shared store, and replays it after a rollback. Here a file was undeleted at gate "b",
+// which is stopped. Only b's journal records that, so gate "a" must postpone purging the file.
 func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
@@ -30,7 +30,7 @@ func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 			s.noError(s.routeTo(a).SetBlocked(ctx, s.alice.ID, false))
 			s.noError(a.Close())
 
-			// Roll back when the file is due to be purged, and start only gate a.
+			// Roll back when the file is due to be purged, and start only gate "a".
 			s.AdvanceClock(gate.KeepDeleted + time.Hour)
 			rollBack(withoutReconnect)
 			s.noError(s.start("a").RunMaintenance(ctx))
@@ -41,7 +41,7 @@ func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 				continue
 			}
 
-			// If b never returns, the file is purged after another KeepDeleted.
+			// If gate "b" never returns, the file is purged after another KeepDeleted.
 			s.AdvanceClock(gate.KeepDeleted)
 			s.noError(s.vault.Gate.RunMaintenance(ctx))
 			s.checkForRollback()
@@ -103,7 +103,8 @@ func (s *journalScene) loseAFile() {
 	s.checkForRollback()
 }
 
-// Gate b is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost period.
+// Gate "b" is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost
+// period.
 func TestGateStoppedDuringRollbackDetectsNextRollback(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
@@ -138,8 +139,8 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 		bob := s.Passport()
 		s.loseAFile()
 
-		// Bob has no folder, but the rollback may have lost one, so he is told of the loss. Once he joins as a new customer, the
-		// loss does not concern him.
+		// Bob has no folder, but the rollback may have lost a folder of his, so he is told of the loss. Once he joins as a new
+		// customer, he is no longer told.
 		s.equal("Bob's lost spans before he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
 		s.equal("Bob's lost spans after he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 0)

@@ -64,8 +64,8 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
 
-	// A client that is still uploading may not see the error if the connection closes on unread data. So discard a short request
-	// body before the response, and a longer one for a limited time afterwards (linger).
+	// If the connection closes with unread data, a client that is still uploading may not see the error. So discard a short
+	// request body before the response. Discard a longer one after the response, for a limited time (see linger).
 	unread := c.drainBeforeError()
 	c.writeError(refusal)
 	rt.report(c, refusal.Reason, began)
@@ -132,7 +132,7 @@ func (rt *router) route(c *call) error {
 		return c.dispatch("places", rt.handlers.redeem, http.MethodPost)
 	case route == vault.PathGrants:
 		return c.dispatch("grants", rt.handlers.deposit, http.MethodPost)
-	case isGrant: // not a DELETE, so this only reports the allowed method
+	case isGrant: // not a DELETE, so this only returns 405 with the allowed method
 		return c.dispatch("grants", nil, http.MethodDelete)
 	case route == vault.PathReceipts:
 		return c.dispatch("receipts", rt.handlers.listReceipts, http.MethodGet)
@@ -157,8 +157,8 @@ func (rt *router) route(c *call) error {
 	return grant.Errorf(vault.NotFound, "the gate has no such route")
 }
 
-// dispatch calls handle if the request has one of the methods, and otherwise returns a 405 error. route is the route's name in
-// metrics.
+// dispatch calls the handler if the request has one of the methods, and otherwise returns a 405 error. The first argument is the
+// route's name in metrics.
 func (c *call) dispatch(route string, handle func(*call) error, methods ...string) error {
 	c.route = route
 	requestlog.SetRoute(c.w, route)
@@ -195,7 +195,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 
 	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.SuppressFailureLog(c.w), "error", err)
 
-	// A database or an upstream that fails to respond may still have stored a write.
+	// If a database or an upstream does not respond to a write, it may still have stored the data.
 	why := cause.Of(err)
 	if c.route != "token" && c.r.Method != http.MethodGet && c.r.Method != http.MethodHead {
 		why = cause.OutcomeUnknown

@@ -31,7 +31,8 @@ type scene struct {
 	path   string
 }
 
-// newScene returns a scene that runs on synctest's clock. Call it inside gatetest.RunInSynctest. configure may be nil.
+// newScene returns a scene that runs on synctest's clock. Call it inside gatetest.RunInSynctest. The configure function may be
+// nil.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
 	return sceneIn(gatetest.NewInBubble(t), configure)
 }
@@ -147,8 +148,8 @@ func (s *scene) put(name, content string) error {
 	return s.holder().Put(s.Context(), s.path, name, textUpload(content))
 }
 
-// send makes a plain HTTP request. If a session is given, the request carries that session's token. header holds alternating
-// names and values.
+// send makes a plain HTTP request. If a session is given, the request carries that session's token. The last arguments are header
+// names and values, alternating.
 func (s *scene) send(as *vault.Session, method, route, body string, header ...string) (*http.Response, string) {
 	s.Helper()
 	r := must(http.NewRequestWithContext(s.Context(), method, s.vault.URL+route, strings.NewReader(body)))
@@ -179,7 +180,7 @@ func (s *scene) events(as *vault.Session) string {
 	return strings.Join(all, " ")
 }
 
-// equal fails the test immediately unless got == want. what names the value in the failure message.
+// equal fails the test immediately unless got == want. The first argument names the value in the failure message.
 func (s *scene) equal(what string, got, want any) {
 	s.Helper()
 	if got != want {

@@ -28,8 +28,8 @@ import (
 // lossCheck checks whether one part of the gate's data is lost, and returns nil if it is not. It writes nothing.
 type lossCheck func(context.Context, rows.Store, Config) (*rollback.MissingData, error)
 
-// checkLoss runs the given check, and returns an error if it finds a loss that the provider has not accepted. After finding any
-// loss, checkLoss also checks the files, so that the provider learns of all losses at once.
+// checkLoss runs the given check, and returns an error if it finds a loss that the provider has not accepted. If it finds any
+// loss, it goes on to check the files, so that the provider learns of all losses at once.
 func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
 	loss, err := find(ctx, g.store, g.config)
 	if loss == nil || err != nil {
@@ -57,7 +57,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if loss != nil {
 		err = g.consent.check(g.now(), []rollback.MissingData{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
-		g.consent.parts = []string{PartFiles} // startup checks cannot detect lost upstream files
+		g.consent.parts = []string{PartFiles} // assume lost upstream files, which startup checks cannot detect
 	}
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ type filesLocation struct {
 }
 
 // claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because neither gate would
-// find the other's uploads. lostFiles detects that mistake only once files exist.
+// find the other's uploads. The lostFiles check cannot detect that mistake until files exist.
 func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	if _, exclusive := g.config.Rows.(storage.SingleProcessStore); exclusive {
 		return nil
@@ -130,11 +130,11 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Missing
 }
 
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that describes the
-// store, and the gate's last stored URL and key, which may be zero. It writes nothing to a store that it rejects, so that a
-// restore can still fill that store.
+// store. It also returns the gate's last stored URL and key, which may be zero. It writes nothing to a store that it rejects, so
+// that a restore can still fill that store.
 func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.StoreInfo, last rows.Identity, _ error) {
-	// Read the heartbeat before the store. Otherwise a running gate could write a heartbeat with a stamp that the transaction
-	// does not see yet.
+	// Read the heartbeat before the store. In the other order, a running gate could write a heartbeat in between, and its stamp
+	// would be newer than the transaction's view of the store.
 	lastHeartbeat, err := heartbeatAtStartup(ctx, c)
 	if err != nil {
 		return storeRow, last, err
@@ -150,7 +150,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewSecret()
 			t.Put(rows.KeyGate, storeRow)
-			// In a restored store, rows.KeyCopy still keeps all gates from deleting files.
+			// Becoming an owner of a restored store does not allow deleting files: rows.KeyCopy still forbids that at all gates.
 			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseBranch(t, storeRow.StoreID()))
 		}
 
@@ -204,8 +204,8 @@ func lostStore(marker rollback.MarkerFile) lossCheck {
 			return nil, err
 		}
 
-		// A restore leaves Secret empty, and the first start sets it. Missing writes are expected then, because the provider
-		// chose that backup.
+		// A restore leaves Secret empty, and the first start sets it. On that first start, missing writes are expected, because
+		// the provider chose to restore the backup.
 		firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
 		lacksWrites := marker.DataMissingFrom(storeRow) && !firstStartAfterRestore
 
@@ -231,7 +231,7 @@ const findStore = `Mount the data disk, correct the setting data or store, or ru
 const maxProbes = 100
 
 // signOfEarlierStore returns evidence that the gate had another store before this empty one, or "". It detects a missing disk
-// even if the journal and its marker file were on the same disk.
+// even if the journal and the marker file have disappeared with that disk.
 func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	var sign string
 	if c.Blobs != nil {

@@ -19,9 +19,9 @@ const smallFile = 16 << 10
 
 // transfer is the http.ResponseWriter through which a file or a listing is sent to a client.
 //
-// A company's read must leave a signed receipt, so transfer holds back a successful response until begin has stored that receipt.
-// Between chunks it rechecks the access (RunDueChecks), and stops if the grant was revoked. It turns every error status into a Go
-// error, so that the router responds in the gate's own error format.
+// A company's read must leave a signed receipt, so transfer holds back a successful response until its begin function has stored
+// that receipt. Between chunks it rechecks the access (RunDueChecks), and stops if the grant was revoked. It turns every error
+// status into a Go error, so that the router responds in the gate's own error format.
 type transfer struct {
 	*call                                // the request, the real ResponseWriter w, and the status and number of bytes sent so far
 	uploads.TransferMonitor              // decides when the next check is due
@@ -107,7 +107,7 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	return sent, t.err
 }
 
-// result returns why the response is incomplete, or nil. err is the error of the code that wrote to t.
+// result returns why the response is incomplete, or nil. Its argument is the error from the code that wrote to t.
 func (t *transfer) result(err error) error {
 	if t.err != nil {
 		err = t.err
@@ -119,7 +119,7 @@ func (t *transfer) result(err error) error {
 		clear(t.Header())
 		t.resetHeader()
 
-		// A 416 states the file's size (RFC 9110, section 15.5.17). WriteHeader has stored a receipt for that.
+		// A 416 may state the file's size (RFC 9110, section 15.5.17), because WriteHeader has already stored a receipt for it.
 		if size != nil && errors.Is(err, vault.BadRange) {
 			t.Header()["Content-Range"] = size
 		}

@@ -13,10 +13,10 @@ import (
 
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
-	workers    = 32 // the number of workers for first attempts, and also for retries
-	minRetries = 4  // the minimum concurrency of retries, which doubles after a success and halves after a failure
+	workers    = 32 // first attempts and retries each have this many
+	minRetries = 4  // retry concurrency doubles after a success, and halves after a failure, down to this
 
-	maxWait    = 5 * time.Minute        // the maximum backoff between an event's retries, which starts at one second
+	maxWait    = 5 * time.Minute        // the backoff between an event's retries grows from one second up to this
 	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded
 	minOutage  = time.Minute            // how long all attempts must fail to count as an outage
 )
@@ -115,7 +115,7 @@ func (q *queue) wake(l *customerBacklog) {
 }
 
 // noteOutcome tracks outages, and wakes all backlogs at the first success after an outage. It ignores outages shorter than
-// minOutage. Otherwise every success would cancel the backoff of customers whose webhooks keep failing.
+// minOutage. Without that minimum, every success would cancel the backoff of customers whose webhooks keep failing.
 func (q *queue) noteOutcome(taken bool) {
 	if q.down.IsZero() {
 		q.down = time.Now()
@@ -231,7 +231,8 @@ func (q *queue) settle(l *customerBacklog, taken bool, wait time.Duration) {
 	}
 }
 
-// backlog returns the number of pending events, the oldest one, and whether any has been failing for failingAfter.
+// backlog returns the number of pending events and the oldest one. It also reports whether any event has kept failing for at
+// least failingAfter.
 func (q *queue) backlog() (n int, oldest customers.PendingEvent, failing bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

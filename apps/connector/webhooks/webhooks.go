@@ -158,8 +158,8 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	})
 }
 
-// deliver posts one event, and reports whether the event needs no further attempts. If it must be retried, wait is the delay that
-// the application requested.
+// deliver posts one event, and reports whether the event needs no further attempts. If the event must be retried, it also returns
+// the delay that the application requested.
 func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time.Duration) {
 	event, err := e.outbox.Event(ctx, id)
 	if errors.Is(err, customers.ErrNotFound) { // the customer has been deleted

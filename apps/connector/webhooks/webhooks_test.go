@@ -49,7 +49,8 @@ func openStore(t *testing.T, a customers.Application) *customers.Store {
 		customers.Options{Applications: []customers.Application{a}, Retention: time.Hour}))
 }
 
-// withSender runs test with a running Sender. status returns the application's HTTP status for each customer's webhooks.
+// withSender runs a test with a running Sender. The status function returns the application's HTTP status for each customer's
+// webhooks.
 func withSender(t *testing.T, status func(registry.ID) int, test func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fixture{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
@@ -141,8 +142,8 @@ func (s *fixture) acceptAll() {
 	s.status = func(registry.ID) int { return http.StatusNoContent }
 }
 
-// Four customers have five events each. None may be pruned while undelivered, although the store keeps events for only an
-// hour. Retries slow down to one in five minutes, which is 288 a day for each customer.
+// Four customers have five events each. No undelivered event may be pruned, although the store's retention is only an hour.
+// Retries slow down to one every five minutes, which is 288 a day for each customer.
 func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		for i := range 20 {
@@ -300,7 +301,8 @@ func TestNewRejectsBadURLOrSecret(t *testing.T) {
 	}
 }
 
-// Standard Webhooks says to stop after 410, but an event may tell the application to delete data.
+// Standard Webhooks says to stop after a 410. The sender keeps retrying, because an event may tell the application to delete
+// data.
 func TestWebhookIsRetriedAfterStatus410(t *testing.T) {
 	var restored atomic.Bool
 	status := func(registry.ID) int {
