@@ -33,7 +33,7 @@ func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
 		changes := changesOf(contents)
 		absent := Key{1}
 
-		var present Key // for the empty map, this stays the zero key, which is absent
+		var present Key // remains the zero key if the map is empty
 		if n > 0 {
 			present = changes[n/2].Key
 		}
@@ -78,8 +78,8 @@ func wantRefused(t *testing.T, proof []byte, root Hash, k Key) {
 	}
 }
 
-// The test builds an absence proof from each subject of a map. For a key that is not in the map, exactly one of these proofs must
-// be valid: the one for the subject at which that key's path ends.
+// The test looks up a key that is not in the map, and builds one absence proof from each subject. Only one proof may be valid:
+// the one built from the subject at the end of the key's path.
 func TestAbsenceProofIsUnique(t *testing.T) {
 	t.Parallel()
 	m, contents, store := randomMap(t, 100)
@@ -130,7 +130,7 @@ func TestMapOperationsDetectCorruptRow(t *testing.T) {
 	_, err = m.Update(11, changes[5:6], store.cursor(), nil)
 	wantKind(t, err, Damaged)
 
-	// A duplicate key is the caller's mistake, and not damage.
+	// A duplicate key is the caller's mistake, so it must not be reported as corruption.
 	_, err = m.Update(11, []Change{changes[5], changes[5]}, store.cursor(), nil)
 	wantKind(t, err, Invalid)
 }

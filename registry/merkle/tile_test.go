@@ -46,8 +46,9 @@ func TestParseTileAcceptsOnlyCanonicalPaths(t *testing.T) {
 	}
 }
 
-// Tile.ExistsAtSize reports whether a log has all hashes of a tile {level, index, width}. The log is the example from C2SP
-// tlog-tiles: it has 70,000 = 273*256 + 112 hashes at level 0, 273 = 256 + 17 at level 1, and one at level 2.
+// Tile.ExistsAtSize reports whether a log contains all of a tile's hashes. Tiles are written as {level, index, width}. The test
+// uses the example log from C2SP tlog-tiles, which has 70,000 hashes at level 0 (273*256 + 112), 273 at level 1 (256 + 17), and
+// one at level 2.
 func TestTileExistsOnlyIfLogContainsAllItsHashes(t *testing.T) {
 	t.Parallel()
 	cases := map[Tile]bool{

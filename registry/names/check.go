@@ -20,7 +20,7 @@ var advice = [letter]string{
 	rare:       "not in everyday use in any language: write it in common letters",
 }
 
-// The characters that join letters or keep them apart. Persian and the scripts of India need them.
+// The zero-width joiner and non-joiner. Persian and the scripts of India need them.
 const (
 	zeroWidthNonJoiner = '\u200c'
 	zeroWidthJoiner    = '\u200d'
@@ -65,8 +65,8 @@ func Check(name string) error {
 // other than names.
 func CheckText(text string) error { return check(text, space) }
 
-// check rejects characters whose kind is less than the parameter from. It always accepts single spaces inside the text, and
-// joiners that affect rendering.
+// check rejects characters of any kind below the lowest allowed one, "from". Two exceptions are always accepted: single spaces
+// inside the text, and joiners that affect rendering.
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {
@@ -172,8 +172,8 @@ func carries(c rune) bool {
 	return k.kind != punctuation && k.kind != digit
 }
 
-// mixed returns the error for word[i], whose script differs from that of the preceding characters. If one of them shares no
-// script with word[i], the error names both scripts.
+// mixed returns the error for a word that changes script at word[i]. If an earlier character shares no script with word[i], the
+// error names the scripts of both characters.
 func mixed(word []rune, i, at int) error {
 	k, _ := classOf(word[i])
 	for j, c := range word[:i] {

@@ -32,8 +32,8 @@ type class struct {
 	scripts uint32 // a bit for each script that the character is written in
 }
 
-// classOf returns the class of a character, and the index of its span in spans. A digit span holds exactly the ten digits of one
-// decimal system. Some scripts, such as Arabic, have two such systems.
+// classOf returns a character's class, and its index in the spans table. Each set of ten decimal digits has its own span. Some
+// scripts, such as Arabic, have two such sets.
 func classOf(c rune) (k class, span int) {
 	span, found := slices.BinarySearchFunc(spans[:], c, func(s uint32, c rune) int { return int(s>>8) - int(c) })
 	if !found {

@@ -107,8 +107,8 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 	}
 }
 
-// Free text may contain symbols and mixed scripts, but no invisible, control or private-use characters. In cases, true means
-// valid.
+// Free text may contain symbols and mixed scripts, but no invisible, control or private-use characters. The table maps each text
+// to whether it is valid.
 func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	cases := map[string]bool{

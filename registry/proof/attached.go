@@ -13,7 +13,7 @@ import (
 // MaxAttached is the maximum size of a statement with its bundle, in bytes.
 const MaxAttached = 2 * registry.MaxMovingBytes
 
-// attached is a statement together with the bundle from another country that supports it.
+// attached is a statement together with its supporting bundle, which comes from another country.
 type attached struct {
 	Statement string           `json:"statement"` // compact JWS
 	Bundle    []jsontext.Value `json:"bundle"`    // the bundle's pages
@@ -35,7 +35,7 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 
 	var a attached
 	var pages []byte
-	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // fails early on a long list of tiny values
+	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // stops as soon as there are too many pages
 		pages = append(pages, page...)
 		pages = append(pages, '\n')
 		if len(a.Bundle) > MaxPages {

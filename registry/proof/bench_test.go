@@ -63,7 +63,7 @@ func BenchmarkVerify(b *testing.B) {
 		merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
 	s.publish()
 
-	// The verifier starts with these earlier results. The number passed to bundle is how many entries to omit.
+	// Verify is given these earlier results. The second argument of s.bundle is the number of entries to omit.
 	vault, err := Verify(s.bundle(s.vault, 0), trust, nil, s.clock())
 	check(b, err)
 	before, err := Verify(s.bundle(bob, 0), trust, nil, s.clock())

@@ -59,8 +59,8 @@ type History struct {
 	// Closings holds one proof for each move that the passport has completed. Only the last page includes them.
 	Closings []Closing `json:"closings,omitempty"`
 
-	// To is the country to which a passport has moved. Once the source registry has purged the entries, only the destination's
-	// bundle can prove the move.
+	// To is the country to which a passport has moved. After the old country's registry has purged the passport's entries, only a
+	// bundle from the new country can prove the move.
 	To registry.Country `json:"to,omitzero"`
 }
 
@@ -70,8 +70,8 @@ type Entry struct {
 	Salt Bytes32         `json:"salt"`
 	JWS  string          `json:"jws"` // without disclosures
 
-	// OrgStatus is set only if the operation changed an organisation's status. Such a change adds a second leaf, and OrgStatus is
-	// the salt of that leaf.
+	// OrgStatus is the salt of the extra leaf that an operation adds when it changes an organisation's status. It is nil for all
+	// other entries.
 	OrgStatus *Bytes32 `json:"standing,omitzero"`
 }
 
@@ -101,7 +101,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 
 	b := new(Bundle)
 	err := jws.DecodeJSON(raw, b)
-	if err != nil || b.V != 1 { // only a bad bundle is parsed twice
+	if err != nil || b.V != 1 { // parse again, to detect another format version
 		if err := formatversion.CheckJSON("the bundle", raw, 1); err != nil {
 			return nil, wrong("%v", err)
 		}
@@ -244,9 +244,8 @@ func (e *Entry) leaves() uint64 {
 	return 1
 }
 
-// SkipTo drops the entries for the leaves before index from, which the client has already verified. It does nothing unless that
-// index is on an entry boundary. The dropped entries need no check, because Verify compares the client's own history with the
-// map.
+// SkipTo drops the entries for the record's first "from" leaves, which the client has already verified. It does nothing if that
+// would split an entry. The dropped entries need no check, because Verify compares the client's own history with the map.
 func (h *History) SkipTo(from uint64) {
 	at := h.From
 	rest := h.Entries

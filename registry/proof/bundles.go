@@ -23,8 +23,9 @@ func (b *Bundle) Part() []byte {
 	return text
 }
 
-// WithPart reassembles a record's bundle from the output of Part and from b, the policy's bundle. Like an individually requested
-// bundle, the result includes the policy only if the record has entries to validate. The error's kind is Unverifiable.
+// WithPart reassembles a record's bundle from raw, the output of Part. b must be the policy's bundle. The result includes the
+// policy only if the record has entries to validate, as when the record is requested on its own. The error's kind is
+// Unverifiable.
 func (b *Bundle) WithPart(raw []byte) (*Bundle, error) {
 	var p part
 	if len(raw) > MaxBundle || jws.DecodeJSON(raw, &p) != nil || p.Record == nil {

@@ -22,8 +22,9 @@ import (
 	"testing"
 )
 
-// This file shows that the vectors enforce each check of the verifier. A check is a condition that leads to an error, or one
-// operand of || in such a condition. The test compiles the package once, with each check wrapped in a call of checkFails.
+// This file tests that each of the verifier's checks is needed to reject some test vector. A check is a condition that leads to
+// an error, or one operand of || in such a condition. The test compiles the package once, with each check wrapped in a call of
+// checkFails.
 
 const (
 	instrumentedVariable = "PROOF_INSTRUMENTED"
@@ -173,7 +174,7 @@ func endsInError(body []ast.Stmt) bool {
 	case *ast.AssignStmt:
 		value := types.ExprString(last.Rhs[0])
 		return strings.HasPrefix(value, "wrong(") || strings.HasPrefix(value, "registry.Errorf(")
-	case *ast.BranchStmt: // continue skips an invalid cosignature
+	case *ast.BranchStmt: // a "continue" that skips an invalid cosignature
 		return last.Tok == token.CONTINUE
 	}
 	return false

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// WithWitnessesOf returns a Trust that has t's logs, and requires both t's quorum and other's. A witness whose key appears in
-// both keeps its name and URL from t.
+// WithWitnessesOf returns a Trust for t's logs that requires the quorums of both Trusts. If both list the same witness key, the
+// witness's name and URL are taken from t.
 func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both := *t
 	both.witnesses = slices.Clone(t.witnesses)
@@ -46,8 +46,8 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	return &both
 }
 
-// IsFirstQuorum is like IsQuorum, but for a Trust from WithWitnessesOf it tests only the first file's quorum. It equals IsQuorum
-// if that file requires no cosignature, or if t was not combined.
+// IsFirstQuorum is like IsQuorum, but for the result of a.WithWitnessesOf(b) it tests only a's quorum. It is the same as IsQuorum
+// if a requires no cosignature, or if t did not come from WithWitnessesOf.
 func (t *Trust) IsFirstQuorum(names map[string]bool) bool {
 	return t.has(cmp.Or(t.firstQuorum, t.quorum), names)
 }

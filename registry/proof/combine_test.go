@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Each trust file has a witness named "a", with different keys. They also share one key, named "b" in one and "shared" in the
-// other.
+// Both trust files have a witness named "a", but with different keys. Another witness has the same key in both files, but is
+// named "b" in one and "shared" in the other.
 func TestCombinedTrustNeedsBothQuorums(t *testing.T) {
 	key := func(name string) string {
 		_, public, _ := note.GenerateKey(rand.Reader, name)

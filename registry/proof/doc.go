@@ -17,7 +17,7 @@
 //
 // A bundle does not prove that the registry accepted every operation submitted to it. Strands that the registry omits are
 // indistinguishable from decoys. The map is known to be correct only if auditors replay the log, so a quorum needs an auditor.
-// Only the log itself vouches for its first policy: nothing shows who was authorised to sign it.
+// The log's first policy is taken on trust: nothing outside the log shows who was authorised to sign it.
 //
 // # Specification
 //
@@ -28,6 +28,6 @@
 //
 // A client that keeps each verified [Subject] downloads less and detects more. It passes them to Verify as [Known], and requests
 // only the entries after [Subject.From]. An unchanged record then needs no entries, and a changed one only the new entries.
-// Verify also detects a registry that retracts what it proved earlier. A strand has endpoints only if its provider's history is
-// known, so if a strand is withheld as [ProviderUnproved], verify the provider's bundle first.
+// Verify also detects a registry that retracts what it proved earlier. To return a strand's endpoints, Verify needs the provider's
+// history. If Verify withholds a strand as [ProviderUnproved], verify the provider's bundle first.
 package proof

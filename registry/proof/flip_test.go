@@ -20,7 +20,8 @@ func TestVerifyRefusesFlippedBits(t *testing.T) {
 func flipBits(t *testing.T, parts int) {
 	s := newScene(t)
 
-	// Bytes before the seal include the cosignatures, so they are checked with a quorum that needs all of them.
+	// The bytes before the seal include the cosignatures. A flipped bit there is only detected if the quorum requires every
+	// cosignature.
 	fullQuorum := trustOf(t, strings.Replace(trustText, "witnesses any", "witnesses all", 1))
 	noQuorum := trustOf(t, strings.Replace(trustText, "quorum both", "quorum none", 1)) // faster to verify
 

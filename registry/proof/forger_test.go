@@ -174,8 +174,8 @@ func (q *verifyArgs) replaceFirstPolicy(text string) {
 	q.prove(unusedID(0))
 }
 
-// beginLogWithPolicy builds the vault's bundle for a log whose first policy is newer than the vault's status, and does not list
-// the key that signed the status.
+// beginLogWithPolicy builds the vault's bundle for a log that begins after the vault's status was signed. The log's first policy
+// does not list the key that signed the status.
 func (q *verifyArgs) beginLogWithPolicy(version uint64) {
 	p := q.nextPolicy("new desk")
 	p.Version = version
@@ -183,8 +183,8 @@ func (q *verifyArgs) beginLogWithPolicy(version uint64) {
 	q.prove(q.vault)
 }
 
-// takeOver logs a policy signed by a successor operator, which the trust file admits from timelineNumber on. The scene's seals
-// have timeline number 1.
+// takeOver logs a policy signed by a successor operator. The trust file accepts that operator from timelineNumber onwards. The
+// scene's seals have timeline number 1.
 func (q *verifyArgs) takeOver(timelineNumber int) {
 	q.trust += SuccessorLine(fmt.Sprint(originFR, "/", timelineNumber), key("successor").Multikey())
 	q.setPolicy(q.nextPolicy("successor"), "successor")
@@ -302,7 +302,8 @@ func (q *verifyArgs) arrival() registry.ArrivalContent {
 	return registry.ArrivalContent{Sub: q.alice, From: "fr", Seal: registry.DigestOf(q.seal.Root), Iat: q.now.Unix()}
 }
 
-// arrive logs the arrival in another country and builds the passport's bundle there, with the current bundle as the closing.
+// arrive logs the passport's arrival in another country, and builds the passport's bundle from that country's log. The current
+// bundle serves as the closing.
 func (q *verifyArgs) arrive(country registry.Country, arrival string) {
 	closing := q.closing()
 	carried := q.b.Record.Entries

@@ -6,8 +6,8 @@ import (
 	"github.com/transparency-dev/formats/log"
 )
 
-// closingForgeries tamper with the source registry's proof of a move. They violate the log and policy checks that step 24 of
-// FORMAT.md repeats for a closing.
+// closingForgeries tamper with a closing: the source registry's proof of a move. Each fails one of the log and policy checks,
+// which step 24 of FORMAT.md also applies to closings.
 var closingForgeries = map[string]forgery{
 	"a closing with extra data in the proof of its seal": {24, inClosing(func(q *verifyArgs) {
 		q.b.Log = strings.Replace(q.b.Log, "index", "extra AAAA\nindex", 1)

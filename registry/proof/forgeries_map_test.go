@@ -49,7 +49,7 @@ var mapForgeries = map[string]forgery{
 	}, "expected ascending bits"},
 }
 
-// The forms of a map proof, which its first byte identifies.
+// The kinds of map proof, as encoded in the proof's first byte.
 const (
 	formEmpty   = 0
 	formPresent = 1
@@ -67,7 +67,7 @@ func (q *verifyArgs) claimAbsence(other merkle.Key) {
 	q.b.Record.Map = slices.Concat([]byte{formAbsent}, other[:], value[:], path)
 }
 
-// erasedOpening is valid, and needs no entries in the bundle.
+// erasedOpening is a valid opening for an erased passport, so a bundle that proves it needs no entries.
 var erasedOpening = merkle.Opening{Count: 3, Status: merkle.Erased, Chain: merkle.Hash{1}}
 
 func openingBytes(o merkle.Opening) []byte {
@@ -79,8 +79,8 @@ type pathStep struct {
 	aside merkle.Hash
 }
 
-// proveInForgedMap computes a map root from the given path and the opening o of Alice's passport. It then seals that root and
-// builds the bundle.
+// proveInForgedMap computes the root of a map in which path leads to Alice's passport, with the opening o. It then seals that
+// root and builds the bundle.
 func (q *verifyArgs) proveInForgedMap(o merkle.Opening, path ...pathStep) {
 	k := recordKey(q.alice)
 	value := o.Value()

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// forgery is one way in which a registry could deceive a verifier. Each has exactly one flaw, so forged entries are properly
-// logged.
+// forgery is one way in which a registry could deceive a verifier. A forgery must have exactly one flaw, so its forged entries
+// are still logged correctly.
 //
 // In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. Her provider, the vault, has 3: a
 // create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the quorum "both" needs

@@ -97,7 +97,6 @@ var trustText = strings.Join([]string{
 	"quorum both", "",
 }, "\n")
 
-// subject returns the state of a subject, and creates it on first use.
 func (reg *memRegistry) subject(k merkle.Key) *subjectState {
 	if reg.subjects[k] == nil {
 		reg.subjects[k] = new(subjectState)
@@ -371,8 +370,8 @@ func (reg *memRegistry) logEntry(t merkle.Type, k merkle.Key, seq uint64, text s
 	reg.tick()
 }
 
-// bundle builds the bundle for a record and the shown strands at the last seal. The record's history starts at the leaf with
-// index from, so 0 gives the whole history.
+// bundle builds a record's bundle at the last seal, including the strands in "shown". It omits the record's first "from" leaves,
+// so 0 gives the whole history.
 func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Disclosure) *Bundle {
 	b := &Bundle{V: 1, Log: reg.proof, Seal: reg.seal, Record: reg.history(id, from)}
 	if len(b.Record.Entries) > 0 {

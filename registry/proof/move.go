@@ -14,7 +14,7 @@ import (
 // MaxClosing is the maximum size of a Closing as JSON, in bytes.
 const MaxClosing = 128 << 10
 
-// Closing is a source registry's proof that it closed a passport for a move: its bundle without the record's entries.
+// Closing proves that a source registry closed a passport for a move. It is that registry's bundle, without the record's entries.
 type Closing struct {
 	Log    string  `json:"log"`
 	Seal   Seal    `json:"seal"`
@@ -31,8 +31,8 @@ type closed struct {
 	opening        merkle.Opening
 }
 
-// openClosings verifies the source registries' closings. It requires no quorum: the destination checked that on arrival, and the
-// witnesses of that time may be gone.
+// openClosings verifies the source registries' closings. It requires no quorum, because the destination registry checked the
+// quorum when the passport arrived, and those witnesses may be gone.
 func (v *verifier) openClosings(h *History) error {
 	v.closings = nil
 	for i := range h.Closings {
@@ -60,7 +60,7 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 
-// stay returns the policies of the country where the record lives after the entries replayed so far into s.
+// stay returns the policies of the record's current country, according to the entries replayed into s so far.
 func (v *verifier) stay(s *Subject) (policies, error) {
 	in := closed{country: v.log.country, policies: v.policies}
 	if s.arrivals < len(v.closings) {
@@ -75,7 +75,7 @@ func (v *verifier) stay(s *Subject) (policies, error) {
 
 // close validates the entry with which a source registry closed a passport. The entry's text repeats the transfer.
 func (v *verifier) close(s *Subject, e *Entry, under policies) error {
-	policy := under.at(e.Time - 1) // a policy with the same timestamp may have been logged after the closing
+	policy := under.at(e.Time - 1) // ignore a policy with the same timestamp, which may follow the closing in the log
 	s.history.SetPolicy(&policy.Policy)
 	if err := s.history.Close(e.Time); err != nil {
 		return err
@@ -142,11 +142,11 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 	return nil
 }
 
-// Left returns the passport's opening in the map of each other country where it has lived, as proved by its history.
+// Left maps each other country where the passport has lived to the passport's merkle.Opening there, as its history proves.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn maps each country that the passport has left to the timeline number of that country's log when it last closed the
-// passport. The map is never nil, and belongs to the caller.
+// ClosedIn returns a timeline number for each country that the passport has left: the one in effect when that country last closed
+// the passport. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	numbers := map[registry.Country]uint64{}
 	maps.Copy(numbers, s.closedIn)

@@ -43,8 +43,8 @@ func (v *verifier) policy(h *History) error {
 	return nil
 }
 
-// applyPolicy validates one policy entry. A log begins with the policy that was in force at the time, whatever its version, so
-// the first entry's signer cannot be checked.
+// applyPolicy validates one policy entry. A log's first policy can have any version, and its predecessors are not in the log, so
+// its signer cannot be checked.
 func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 	if err != nil {
@@ -79,9 +79,9 @@ type policyInForce struct {
 	first bool // the entry may be older than the first policy
 }
 
-// at returns the policy that applied to entries logged at t. All log entries from one Raft entry share a timestamp, so their
-// order is unknown. If the policy changed at t, the result allows whatever the old or the new policy allows. A recovery window
-// never gets shorter.
+// at returns the policy that applied to entries logged at t. If the policy changed at t, the result allows whatever the old or
+// the new policy allows, because log entries with the same timestamp (from one Raft entry) have no known order. The recovery
+// window is the new policy's, which is never shorter.
 func (ps policies) at(t registry.Millis) policyInForce {
 	next := slices.IndexFunc(ps, func(p inForce) bool { return p.from > t })
 	if next < 0 {

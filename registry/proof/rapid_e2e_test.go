@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// This runs the property test with more random histories than a plain go test does.
+// This test checks more random histories than a plain "go test" does.
 func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
 	testkit.SetRapidChecks(t, 60)
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }
 
-// A plain go test flips a bit in every 16th byte of a bundle. This test covers every byte.
+// A plain "go test" flips a bit in every 16th byte of a bundle. This test covers every byte.
 func TestVerifyRefusesFlippedBitInEveryByte(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 16)

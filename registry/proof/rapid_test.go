@@ -45,7 +45,7 @@ type randomHistory struct {
 	passports, organisations []registry.ID
 	seen                     map[merkle.Key]*Subject
 	policySigner             int  // index of the current accreditation key: see accreditationKey
-	skipUndoStack            bool // a policy shares a timestamp with operations, so their recovery window is ambiguous
+	skipUndoStack            bool // set if operations share a policy's timestamp, which makes their recovery window ambiguous
 }
 
 var keyNames = []string{"safe", "phone", "thief"}
@@ -77,7 +77,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 
 	id := rapid.SampledFrom(*ids).Draw(t, "id")
 
-	// Adjust the act to the record's status, so that histories often get as far as an erasure.
+	// Choose an action that suits the record's status, so that many histories reach an erasure.
 	switch status := p.records[id].Lineage().Status; {
 	case act == registry.Create:
 		id = ""
@@ -91,7 +91,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 	c := p.draft(act, id, record(t))
 	c.Iat += int64(rapid.SampledFrom([]int{0, -600, 600}).Draw(t, "iat"))
 
-	// A recover needs an operation that can still be undone.
+	// A "recover" operation is only valid if an earlier operation can still be undone.
 	signers := keyNames
 	if history := p.records[id]; history != nil {
 		if act == registry.Recover {

@@ -82,8 +82,8 @@ type scene struct {
 	strand       registry.Disclosure
 }
 
-// newScene registers an accredited vault, and Alice's passport with a strand that the vault has accepted. The passport's history
-// includes an update by a thief with her phone's key, which she undid with the key in her safe.
+// newScene registers an accredited vault, and Alice's passport with a strand that the vault has accepted. In the passport's
+// history, a thief makes an update with her phone's key, and she undoes it with the key in her safe.
 func newScene(tb testing.TB) *scene {
 	tb.Helper()
 	s := &scene{memRegistry: newMemRegistry(tb)}

@@ -31,8 +31,8 @@ type Checkpoint struct {
 	Note   string      // the signed text; two notes with the same size and different roots prove a fork
 	Epoch  uint64      // timeline number
 
-	// Time is the moment at which the proofs hold: the seal's time, or the time of the cosignature that completed the quorum,
-	// whichever is earlier.
+	// Time is the moment at which the proofs hold. It is the earlier of two times: the seal's, and that of the cosignature that
+	// completed the quorum.
 	Time   time.Time
 	Quorum string // the trust file's witness or group that cosigned; "none" if no cosignature was required
 }
@@ -100,7 +100,7 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	if o == nil {
 		return nil, wrong("the checkpoint is from the log %.80q, which the trust file does not name", name)
 	}
-	if len(text) > MaxCheckpoint { // too large to submit as evidence
+	if len(text) > MaxCheckpoint { // a larger one could not be submitted as evidence
 		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
 	}
 
@@ -162,7 +162,7 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 }
 
 // complete returns the time of the cosignature that completed the quorum, or zero if no quorum is required. It ignores
-// cosignatures more than MaxSkew from the seal's time, which could make an old seal look new.
+// cosignatures more than MaxSkew from the seal's time, because they could make an old seal look new.
 func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, error) {
 	if t.quorum == none {
 		return time.Time{}, nil

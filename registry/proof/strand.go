@@ -96,7 +96,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 		return s, wrong("%s: the bundle does not prove its provider, %s", what, d.Strand.Provider)
 	}
 
-	// After a move, the provider's statement may be missing. That hides no more than omitting the strand would.
+	// After a move, a bundle may omit the provider's statement. This is safe because the registry could omit the whole strand
+	// anyway.
 	record := v.answer.Record(passport)
 	moved := record.arrivals > 0 || record.Status() == registry.Moved
 	if proved.Opening.Count > 0 && (p.Last != nil || !moved) {
@@ -173,7 +174,7 @@ func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.R
 	return false, a.Verify(provider.InForce())
 }
 
-// place sets s.Endpoints, or else s.Withheld to the reason why they are not shown.
+// place sets s.Endpoints. If the endpoints must not be shown, it puts the reason in s.Withheld instead.
 func (s *Strand) place(provider *Subject) {
 	view := registry.ProviderView{
 		Known: provider.OrgStatus() != "", Reachable: true, Status: provider.Status(), OrgStatus: provider.OrgStatus(),

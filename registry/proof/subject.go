@@ -30,7 +30,7 @@ type Subject struct {
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	older *Subject // if this Subject has no history, the latest earlier Subject with a history
+	older *Subject // if history is nil, the last version that had one
 }
 
 // Status is a registry operator's accreditation decision about an organisation.
@@ -41,9 +41,9 @@ type Status struct {
 	After  uint64          // seq of the preceding operation
 }
 
-// Remembered rebuilds a Subject for a client that stored only the verified opening. origin names the log that proved the opening,
-// and is empty if that log has ended. held is the client's last complete Subject for the same key and log; it can be older than
-// o, or nil.
+// Remembered rebuilds a Subject for a client that stored only the verified opening o. The origin parameter names the log that
+// proved o, and is empty if that log has ended. The held parameter is the client's last complete Subject for the same key and
+// log. It can be older than o, or nil.
 func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *Subject {
 	if held != nil && (held.Opening == o || held.Opening.Count > o.Count) {
 		return held
@@ -64,8 +64,8 @@ func (s *Subject) From() (n uint64) {
 	return n + s.Opening.Count
 }
 
-// BeforeLast is like From, but excludes the last entry. A bundle requested from there has at least one entry, and therefore
-// proves the current policy. Call History.SkipTo on that bundle before verifying it. s can be nil.
+// BeforeLast is like From, but excludes the last entry. If the client sends the result as "from", the bundle has at least one
+// entry, and therefore also proves the current policy. Call History.SkipTo on that bundle before verifying it. s can be nil.
 func (s *Subject) BeforeLast() uint64 {
 	s = s.full()
 	if s == nil {
@@ -142,14 +142,14 @@ func (s *Subject) OrgStatus() registry.OrgStatus {
 // or if only its opening was verified.
 func (s *Subject) History() *registry.Replay { return s.history }
 
-// Extends reports whether the subject's entries provably begin with the entries that o commits to. Without a history, it is true
-// only if o is empty or equals the subject's opening.
+// Extends reports whether s provably begins with the entries that o commits to. If s has no history, the result is true only if o
+// is empty or equals s.Opening.
 func (s *Subject) Extends(o merkle.Opening) bool {
 	return o.Count == 0 || o == s.Opening || slices.Contains(s.chains, o.Chain)
 }
 
-// LastStatusAt returns an organisation's leaf count just after its latest status was logged, or 0 if s has no status or no
-// history.
+// LastStatusAt returns how many leaves an organisation had just after its latest status was logged. It returns 0 if s has no
+// status or no history.
 func (s *Subject) LastStatusAt() uint64 { return s.statusAt }
 
 // Statuses returns the statuses of an organisation, oldest first. It is empty without a history.

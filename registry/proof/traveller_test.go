@@ -50,7 +50,7 @@ func (t *traveller) transfer(to registry.Country) {
 	t.operate(c, "new phone")
 }
 
-// undo reverts the last operation with a recover.
+// undo reverts the last operation with a "recover" operation.
 func (t *traveller) undo() {
 	c := t.next(registry.Recover)
 	c.Undo = t.last.Name
@@ -70,7 +70,7 @@ func (t *traveller) arrive() {
 	arrival.From = q.country
 	t.entries = q.b.Record.Entries
 	t.closings = append(t.closings, q.closing())
-	if q.country != "fr" { // enter already lists fr as a former log
+	if q.country != "fr" { // q.enter already lists France's log as a former log
 		t.formerLogs += FormerLogLine(logKey(q.origin))
 	}
 
@@ -87,7 +87,8 @@ func (t *traveller) moveThrough(countries ...registry.Country) {
 	}
 }
 
-// lengthenWindow logs a policy that doubles the recovery window, so that an already closed transfer falls within it again.
+// lengthenWindow logs a policy that doubles the recovery window, so that a transfer whose window has ended falls within the new
+// one.
 func (q *verifyArgs) lengthenWindow(signer string) {
 	p := q.nextPolicy(signer)
 	p.RecoveryWindow *= 2

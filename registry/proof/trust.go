@@ -22,7 +22,7 @@ const MaxTrust = 64 << 10
 // witnesses. It is immutable and safe for concurrent use. The zero Trust trusts nobody.
 type Trust struct {
 	logs      map[string]*origin // keyed by origin
-	origins   []string           // the keys of logs, in file order
+	origins   []string           // the logs' origins, in file order
 	witnesses []Witness
 	groups    map[string]group
 	quorum    string            // name of a witness or group; "none" if no cosignature is needed
@@ -45,7 +45,7 @@ type origin struct {
 	known   note.Verifiers // the log's keys and those of its eligible witnesses
 }
 
-// group is a set of witnesses or groups. It is satisfied once at least need members are.
+// group is a set of witnesses or other groups. Its need field is the number of members that must cosign.
 type group struct {
 	need    int
 	members []string
@@ -58,8 +58,9 @@ const none = "none"
 // and its message identifies the offending line, if any.
 func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
 
-// ParseLogs is like ParseTrust, but for a witness, which may also cosign logs other than registries. It accepts any origin, any
-// file size and all key types of C2SP tlog-checkpoint. The quorum line is optional, but without it Verify rejects every bundle.
+// ParseLogs is like ParseTrust, but reads a witness's trust file, which may list logs that do not belong to a registry. It
+// accepts any origin, any file size and all key types of C2SP tlog-checkpoint. The quorum line is optional, but without it Verify
+// rejects every bundle.
 func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {

@@ -31,7 +31,7 @@ type Version struct {
 	Strands []Strand
 }
 
-// Known looks up a Subject that the client verified earlier, or returns nil. The method Answer.Subject is a Known.
+// Known looks up a Subject that the client verified earlier, or returns nil. Answer.Subject can be used as a Known.
 type Known func(merkle.Key) *Subject
 
 // Subject returns the verified subject with key k, or nil if the bundle does not cover it.
@@ -53,8 +53,10 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 }
 
 // VerifyAt is like Verify, for a client that has already verified which country a passport moved to. The parameter home reports
-// that country. VerifyAt also accepts that country's proof that the passport was erased, or that it moved again and was purged.
-// Verify rejects such a bundle, because the bundle has no history to show that the passport ever lived there.
+// that country.
+//
+// VerifyAt accepts two more proofs from that country: that the passport was erased, and that it moved again and was purged.
+// Verify rejects both, because they have no history to show that the passport ever lived there.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	return NewVerifier(b.Sealed(), trust).VerifyAt(home, b, known, now)
 }

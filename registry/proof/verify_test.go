@@ -8,9 +8,10 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Verify returns the records and strands that a bundle proves. newScene supplies an accredited provider (the vault), and
-// Alice's passport with a strand there and four operations: a create, an update, a theft and its recovery. In this file,
-// s.bundle(id, n) leaves out the first n entries, and the last argument of s.verify is what was proved earlier.
+// Verify returns the records and strands that a bundle proves. newScene supplies an accredited provider (the vault), and Alice's
+// passport with a strand in that vault. The passport has four operations: a create, an update, a theft and its recovery.
+//
+// In this file, s.bundle(id, n) leaves out the first n entries, and the last argument of s.verify supplies earlier results.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -206,8 +207,8 @@ func TestJoinCombinesPages(t *testing.T) {
 	}
 }
 
-// A provider's opening (its summary in the map) is enough to show that the provider has changed. The client can then resume from
-// the history that it knows, and rejects older bundles.
+// A provider's opening (its summary in the map) is enough to show that the provider's record has changed. After seeing the
+// opening, the client rejects older bundles, and can still extend the history that it verified earlier.
 func TestProviderHistoryCanResumeAfterSummaryProof(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

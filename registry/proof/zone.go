@@ -14,7 +14,8 @@ import (
 type Zone struct {
 	Accreditation []jws.Multikey // the only keys that the country's policy may list
 
-	// Ever returns a country's current and former logs, or nil. They are used to verify that a passport left the country.
+	// Ever returns a Trust with a country's current and former logs, or nil. It is used to verify that a passport left that
+	// country.
 	Ever func(registry.Country) *Trust
 }
 
@@ -89,7 +90,8 @@ func (p *trustParser) formerLog(words []string) error {
 	return p.former.log(words[0], nil)
 }
 
-// completeFormerLogs sets Trust.ever to the former logs plus the current ones, since a passport may have left either.
+// completeFormerLogs sets Trust.ever to the former logs plus the current ones, because any of them may have logged a passport's
+// departure.
 func (p *trustParser) completeFormerLogs() error {
 	if p.former == nil {
 		return nil
@@ -107,8 +109,8 @@ func (p *trustParser) completeFormerLogs() error {
 	return nil
 }
 
-// SuccessorLine returns the trust file line that assigns a log to a new operator. key is that operator's accreditation key, which
-// may sign one policy without being listed in the previous policy.
+// SuccessorLine returns the trust file line that assigns a log to a new operator. key is the new operator's accreditation key.
+// The line lets that key sign one policy, even though the previous policy does not list it.
 func SuccessorLine(origin string, key jws.Multikey) string {
 	return fmt.Sprintf("%s %s %s\n", successorWord, origin, key)
 }

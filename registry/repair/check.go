@@ -22,8 +22,8 @@ func (n NeededRepairs) IsEmpty() bool { return n == NeededRepairs{} }
 
 func (n NeededRepairs) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
 
-// LacksHistory reports whether an active or deactivated record was proved without its history, which Check needs to identify
-// signers.
+// LacksHistory reports whether an active or deactivated record was proved without its history. Check needs the history to
+// identify signers.
 func LacksHistory(record *proof.Subject) bool {
 	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
 }
@@ -92,7 +92,7 @@ func (m Mark) fewer(record *proof.Subject) string {
 
 // checkOperations returns what the owner must do, or "".
 func (m Mark) checkOperations(record *proof.Subject) string {
-	var base *registry.Record // the record as of the last operation that was not undone; a recover also builds on it
+	var base *registry.Record // from the last operation that was not undone; a "recover" operation starts from this record too
 	confirm := false
 	for _, o := range record.History().Operations() {
 		op := o.Operation
@@ -128,8 +128,8 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 		"If only a key that it removed can do that, the owner then signs once more, with the new key", after)
 }
 
-// byOwner reports whether op was signed by the mark's strongest key, or by a rotation key of a record whose keys all match the
-// mark.
+// byOwner reports whether the record's owner signed op. The signer must be the mark's strongest key, or a rotation key of a
+// record (base or op.Record) that has the same keys as the mark.
 func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	if digestOf(op.Signer) == m.operation.Strongest {
 		return true
@@ -146,7 +146,7 @@ func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	return false
 }
 
-// lostEnd returns the marked operation's act if it was a deactivation or a transfer, and otherwise "".
+// lostEnd returns the act of the mark's latest operation if that is a deactivation or a transfer, and otherwise "".
 func (m Mark) lostEnd() registry.Act {
 	switch {
 	case m.Status.Record() == merkle.Deactivated:
@@ -157,8 +157,8 @@ func (m Mark) lostEnd() registry.Act {
 	return ""
 }
 
-// checkStatus returns what the registry's operator must do, or "". The organisation's epoch must not fall, or its buyer would
-// regain the grants that the sale ended.
+// checkStatus returns what the registry's operator must do, or "". A sale raises the organisation's epoch to end its grants. The
+// epoch must not fall again, or the buyer would get those grants back.
 func (m Mark) checkStatus(history *registry.Replay) string {
 	now := statusOf(history)
 	if now == m.status || now.Iat > m.status.Iat && now.Epoch >= m.status.Epoch {

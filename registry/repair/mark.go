@@ -60,8 +60,8 @@ func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
 		return m
 	}
 
-	// While an operation can be undone, a thief may control the current record. So treat the key that can undo the operation as
-	// the owner's key.
+	// While an operation can still be undone, the record's current keys may be a thief's. So treat the key that can undo the
+	// operation as the owner's key.
 	lineage := history.Lineage()
 	strongest := history.InForce().Rotation[0]
 	if oldest, ok := lineage.OldestUndoable(registry.MillisOf(c.Time), history.Window()); ok {
@@ -110,8 +110,8 @@ var arrival = merkle.Opening{Count: 1}
 // IsForDestination reports whether m came from ForDestination, in which case its TimelineNumber is meaningless.
 func (m Mark) IsForDestination() bool { return m.Opening == arrival }
 
-// MoveSupersededBy reports whether m ends with a transfer, and abroad, the mark from another country, covers that transfer or a
-// later operation.
+// MoveSupersededBy reports whether m ends with a transfer that another country has already logged. The parameter abroad is the
+// mark from that country, and must end with the same transfer or a later operation.
 func (m Mark) MoveSupersededBy(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }

@@ -116,7 +116,7 @@ func decode(line []byte) (map[string]any, error) {
 	}
 
 	for member, value := range record {
-		if n, ok := value.(json.Number); ok { // use float64: the validator would expand 1e999999 exactly
+		if n, ok := value.(json.Number); ok { // convert to float64, or the validator would compute every digit of 1e999999
 			f, _ := n.Float64()
 			record[member] = max(-math.MaxFloat64, min(f, math.MaxFloat64))
 		}

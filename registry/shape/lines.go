@@ -16,10 +16,12 @@ type Line struct {
 	Bad    error  // why the line is not a valid record
 }
 
-// Lines iterates over a UTF-8 file of records, in bounded memory. It skips a byte order mark, blank lines and signature lines. If
-// month is set, a record from another month is invalid. Unless s.Dated is set, every record after the first is invalid. Invalid
-// lines are reported in Line.Bad, and iteration continues. Only a read error from r is yielded as an error, and it ends the
+// Lines iterates over a UTF-8 file of records, in bounded memory. It skips a byte order mark, blank lines and signature lines. An
+// invalid line is reported in Line.Bad, and iteration continues. A read error from r is yielded as an error, and ends the
 // sequence.
+//
+// If month is set, records from other months are invalid. The file of an undated shape holds one record, so further ones are
+// invalid.
 func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		in := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n"))

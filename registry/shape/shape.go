@@ -59,7 +59,7 @@ func (s Shape) Schema() []byte {
 func (s Shape) Example() []byte {
 	var line bytes.Buffer
 	if c, ok := compiled()[s.Name]; ok {
-		_ = json.Compact(&line, c.Examples[0]) // cannot fail: compiled has parsed it
+		_ = json.Compact(&line, c.Examples[0]) // cannot fail: compiled() has already parsed the example
 	}
 	return line.Bytes()
 }

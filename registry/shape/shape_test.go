@@ -88,8 +88,7 @@ func TestShapeVectors(t *testing.T) {
 	}
 }
 
-// Each shape has a known data class, a valid example, and id as its first member. docs/apps/records.md lists its other
-// members.
+// Each shape has a known data class and a valid example. Its first member is "id", and docs/apps/records.md lists the others.
 func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/apps/records.md")
 	if err != nil {

@@ -20,7 +20,7 @@ const TypSignature = "dcann-records+jwt"
 
 // Reasons for rejecting a signature, in addition to grant.EpochChanged and the reasons for a missing proof.
 const (
-	FalseSignature grant.Reason = "false-signature" // made for other content, or not with a valid key
+	FalseSignature grant.Reason = "false-signature" // the signature covers other content, or its key is not valid
 	SignerInactive grant.Reason = "signer-inactive" // genuine, but the company is not currently accredited
 )
 
@@ -118,8 +118,8 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 }
 
 // Verify checks that the company Iss signed the records, and is still accredited in the same epoch. signer is the company's
-// verified record. The error is signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged. The last two imply that
-// the signature is genuine.
+// verified record. The error is signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged. SignerInactive and
+// grant.EpochChanged are only returned for a genuine signature.
 func (s *Signature) Verify(signer grant.Party) error {
 	switch {
 	case signer.Unproved != nil:

@@ -17,7 +17,8 @@ import (
 
 // This file decides whether a response came from the gate or from a proxy in front of it (apps/FORMAT.md, "Whose answer it is").
 
-// HeaderGate is sent with every response by a gate that has FeatureMark. It does not protect against a hostile proxy.
+// HeaderGate marks a response as the gate's own. A gate that has FeatureMark sets it on every response. It does not protect
+// against a hostile proxy.
 const HeaderGate = "Dcann-Gate"
 
 // ErrNoGate is wrapped by Discover's error, along with Unreachable, if a server other than a gate responds with 404. The provider
@@ -28,8 +29,8 @@ type noGateError struct{ error }
 
 func (e noGateError) Unwrap() []error { return []error{e.error, ErrNoGate} }
 
-// discoveryError adds a hint to err when a server other than a gate responded to the metadata request. A plain web server
-// responds with 404, a login challenge, a redirect or a page. A 5xx status indicates an outage, and gets no hint.
+// discoveryError adds a hint to err if the metadata request seems to have reached a plain web server instead of a gate. The signs
+// are a 404, a login challenge, a redirect or a web page. A 5xx status indicates an outage, and gets no hint.
 func discoveryError(err error, status int) error {
 	e, ok := errors.AsType[*grant.Error](err)
 	if !ok || e.Reason != Unreachable || status >= http.StatusInternalServerError {
@@ -52,8 +53,8 @@ func Refused(err error) bool {
 	return reason != "" && reason != Unauthorised && !Temporary(err)
 }
 
-// unanswered sets err's cause to "outcome-unknown" if the write r was sent and no response came from the gate. It does the same
-// for a server error without a cause, because the gate may have stored the write before failing.
+// unanswered sets err's cause to "outcome-unknown" if the gate may have carried out the write r. That is so if r was sent and the
+// gate did not respond, or if the gate returned a server error that names no cause.
 func unanswered(r *http.Request, err error) error {
 	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
 	e, ok := errors.AsType[*grant.Error](err)
@@ -88,8 +89,8 @@ func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 	return foreign("the vault at "+g.Issuer, answer)
 }
 
-// Refusal converts a non-2xx response into an error, and closes the body. If the response did not come from a gate, the reason is
-// the same as from CheckAnswer.
+// Refusal converts a non-2xx response into an error, and closes the body. If the response did not come from a gate, the error has
+// the reason that CheckAnswer would give.
 func Refusal(answer *http.Response) error {
 	defer answer.Body.Close()
 	return refusalIn(answer.Request, answer)
@@ -162,8 +163,8 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 		return Problem{}, hasDcannGateHeader(answer.Header)
 	}
 
-	// Require the gate's headers for "revoked" and "expired": they make a company delete data, and an API gateway may use the
-	// same words for its own credentials.
+	// The reasons "revoked" and "expired" make a company delete data, so accept them only with the gate's headers. An API gateway
+	// may use the same words about its own credentials.
 	if isEnding(p.Reason) {
 		return p, hasGateHeaders(answer.Header)
 	}
@@ -219,8 +220,8 @@ func (g *Gate) decode(answer *http.Response, v any) error {
 	return nil
 }
 
-// complete reports whether a decoded response has a field that every gate sends, so that a proxy's JSON is not mistaken for an
-// empty list.
+// complete reports whether a decoded response contains a field that gates always include. Without this check, JSON from a proxy
+// could be mistaken for an empty list.
 func complete(v any) bool {
 	switch v := v.(type) {
 	case *Metadata:
@@ -243,8 +244,8 @@ func complete(v any) bool {
 	return false
 }
 
-// confirm closes the empty response to a write. If the response lacks the gate's headers, which a proxy may strip, its status
-// proves nothing. In that case confirm calls readBack to check that the write took effect.
+// confirm closes the empty response to a write, and checks that the write took effect. The status is only trusted if the response
+// has the gate's headers. A proxy may strip them, and then confirm calls readBack instead.
 func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
 	answer.Body.Close()
 	if hasGateHeaders(answer.Header) {

@@ -73,7 +73,7 @@ const (
 	FeatureTimes   Feature = "times"   // keeps the modification time that the holder sets
 	FeatureDeleted Feature = "deleted" // can restore deleted and overwritten files
 	FeatureMoves   Feature = "moves"   // stores the state of a move
-	FeatureJournal Feature = "journal" // detects a rollback of its store, and reports it in Holder.Lost
+	FeatureJournal Feature = "journal" // detects when its store was rolled back, and sets Holder.Lost
 	FeatureShapes  Feature = "shapes"  // accepts and enforces grants with "shapes" and "since"
 	FeatureMark    Feature = "mark"    // sends HeaderGate with every response
 	FeatureByName  Feature = "by-name" // a move deletes only the files that the wallet lists: see Session.DeleteMoved
@@ -104,7 +104,7 @@ type Detail struct {
 	Classes map[string][]string `json:"dcann_classes,omitempty"`
 }
 
-// PlaceRequest is the body of a PUT to PathPlaces. Without a Disclosure, it requests a folder.
+// PlaceRequest is the body of a PUT to PathPlaces. If it has no Disclosure, it asks the gate for a folder.
 type PlaceRequest struct {
 	Invitation string `json:"invitation,omitzero"`
 	Disclosure string `json:"disclosure,omitzero"`
@@ -136,7 +136,7 @@ type Copied string
 // The values of Copied, which say whether a move copied every file.
 const (
 	CopiedAll  Copied = "all"  // a gate with FeatureByName fails with Precondition if the folder still lists a file
-	CopiedSome Copied = "some" // the holder has agreed to leave the other files behind
+	CopiedSome Copied = "some" // the holder has agreed to leave uncopied files behind
 )
 
 // End identifies the folder at the other end of a move.
@@ -164,24 +164,25 @@ type Place struct {
 	ID         string `json:"id"`
 	Path       string `json:"path"`
 	State      string `json:"state"`
-	Disclosure string `json:"disclosure,omitzero"` // in Holder only: the disclosure in the record, or else the newest
+	Disclosure string `json:"disclosure,omitzero"` // only set in a Holder: the one that the record lists, or else the newest
 
-	// The state of a move. From remains set afterwards, so that every device can find the old vault.
+	// These fields hold the state of a move. From stays set after the move, so that each of the holder's devices can find the old
+	// vault.
 	From    End  `json:"from,omitzero"`
 	Arrived bool `json:"arrived,omitzero"` // the move into this folder is finished
 	To      End  `json:"to,omitzero"`
 	Frozen  bool `json:"frozen,omitzero"` // the folder is read-only
-	Used    bool `json:"used,omitzero"`   // it was once ready, mapped or filled, so it may hold files that the move did not copy
+	Used    bool `json:"used,omitzero"`   // it was in use before the move, so it may hold files that are not copies
 }
 
 // Live is the status of a grant that has not ended and is not paused.
 const Live = "live"
 
-// Held is a grant that a gate stores, with its status. Only Receipt proves that status.
+// Held is a grant that a gate stores, with its status. Status is only the gate's claim, unless Receipt proves it.
 type Held struct {
 	Name      grant.Name  `json:"name"`
 	Grant     string      `json:"grant"`
-	Status    string      `json:"status"`             // Live, or one of the reasons revoked, replaced, expired and paused
+	Status    string      `json:"status"`             // Live, "revoked", "replaced", "expired" or "paused"
 	Provider  registry.ID `json:"provider,omitzero"`  // if replaced: the successor's provider
 	Successor grant.Name  `json:"successor,omitzero"` // if replaced
 	Receipt   string      `json:"receipt,omitzero"`   // if revoked or replaced: the receipt for that event
@@ -228,8 +229,8 @@ type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
 
-	// Omitted counts the upstream's entries whose names the gate cannot serve. If the upstream lists this subfolder in the parent
-	// folder but does not serve it, Omitted is 1.
+	// Omitted counts the upstream's entries whose names the gate cannot serve. It is also 1 for a folder that the upstream lists
+	// but does not serve.
 	Omitted int `json:"omitted,omitzero"`
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// download opens the file at route. The body resumes for up to ResumeFor, and is checked against the file's digest. name appears
-// in errors.
+// download opens the file at route. If the connection breaks, the body tries to resume for up to ResumeFor. The content is
+// checked against the file's digest. name appears in errors.
 func (s *Session) download(ctx context.Context, route, name string) (*http.Response, error) {
 	answer, err := s.send(ctx, http.MethodGet, route, nil, nil)
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *Session) download(ctx context.Context, route, name string) (*http.Respo
 	return answer, nil
 }
 
-// resumable reports whether the response has a validator that can show that a later response has the same content.
+// resumable reports whether the response has a validator, such as an ETag, that reliably identifies the file's version.
 func resumable(answer *http.Response) bool {
 	h := answer.Header
 	if answer.StatusCode != http.StatusOK || h.Get("Content-Encoding") != "" {
@@ -160,7 +160,7 @@ func (b *resumingBody) backOff() bool {
 // requestRest sets b.part to a body that begins at b.offset, or reports that the file has changed.
 func (b *resumingBody) requestRest() (changed bool, _ error) {
 	from := b.offset
-	if b.size < 0 { // overlap by one byte: all bytes may have arrived, and an empty range is invalid
+	if b.size < 0 { // repeat the last byte, because the range would be invalid if the whole file has arrived
 		from = max(from-1, 0)
 	}
 	header := http.Header{"Range": {fmt.Sprintf("bytes=%d-", from)}}
@@ -185,8 +185,8 @@ func (b *resumingBody) requestRest() (changed bool, _ error) {
 	return false, nil
 }
 
-// seek checks that a later response is for the same version, and discards its body up to b.offset, since a proxy may have ignored
-// the range.
+// seek checks that a later response has the same version of the file. It then skips to b.offset in the body, because a proxy may
+// have ignored the Range header.
 func (b *resumingBody) seek(answer *http.Response) (changed bool, _ error) {
 	var start, end int64
 	size := answer.ContentLength

@@ -30,8 +30,8 @@ type Upload struct {
 	// Modified is the modification time to show in listings, in whole seconds, if the gate has FeatureTimes. The default is the
 	// current time. Append ignores it.
 	Modified time.Time
-	// Exact matches the name byte for byte. Otherwise Put replaces a file whose name differs only in Unicode normalisation. Set
-	// it when copying a folder, which may have files under both spellings.
+	// Exact makes Put match the name byte for byte. Without it, Put also replaces a file whose name differs only in Unicode
+	// normalisation. Set it when copying a folder, which may have files under both spellings.
 	Exact bool
 
 	// Shape and Month describe the records that Append adds, such as "purchase" and "2026-03". A grant with shapes requires both.
@@ -63,8 +63,8 @@ func (u Upload) request() (http.Header, error) {
 	return header, nil
 }
 
-// route returns the route for name within the strand folder at path. The name refers to a subfolder if folder is true, and
-// otherwise to a file. An empty subfolder name means the strand folder itself.
+// route returns the route to a file in the strand folder at path. If the folder parameter is true, name is a subfolder instead,
+// and an empty name means the strand folder itself.
 func route(path, name string, folder bool) (string, error) {
 	if !registry.ValidPath(path) {
 		return "", grant.Errorf(Invalid, "path %.80q is invalid: expected the path of a strand, such as s/8f3c", path)
@@ -173,8 +173,8 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	})
 }
 
-// List returns the direct children of the subfolder named folder, within the strand folder at path. If folder is "", it lists the
-// strand folder itself. Every returned name passes CheckName.
+// List returns the direct children of a subfolder of the strand folder at path. The folder parameter names the subfolder, or is
+// "" for the strand folder itself. Every returned name passes CheckName.
 func (s *Session) List(ctx context.Context, path, folder string) ([]Item, error) {
 	all, err := s.list(ctx, path, folder, "")
 	return all.Items, err
@@ -282,7 +282,7 @@ func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 	return all, err
 }
 
-// Undelete restores the Deleted item with this ID. If another file has taken its name, that file is deleted in turn.
+// Undelete restores the Deleted item with this ID. If another file has taken the name, the gate deletes that other file.
 func (s *Session) Undelete(ctx context.Context, id string) error {
 	return s.change(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(id), nil, func() (bool, error) {
 		deleted, err := s.Deleted(ctx)

@@ -31,7 +31,7 @@ type Gate struct {
 	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
 	fileBytes int64         // maximum file size; 0 if the gate announces none
 	closed    bool          // the provider has deactivated its record
-	strict    bool          // the metadata response had the gate's headers, so every 2xx must have them too
+	strict    bool          // require the gate's headers on every 2xx, because the metadata response had them
 }
 
 // Has reports whether the gate lists a feature.
@@ -93,8 +93,9 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	return g, nil
 }
 
-// DiscoverLast is like Discover, but falls back to the last known endpoints if the provider has deactivated its record. Such an
-// address may have changed hands, so the Gate then refuses to upload files. The holder can still fetch, delete and revoke.
+// DiscoverLast is like Discover, but falls back to the last known endpoints if the provider has deactivated its record. In that
+// case the Gate refuses to upload files, because somebody else may own the address by now. The holder can still fetch, delete and
+// revoke.
 func DiscoverLast(ctx context.Context, provider registry.ID, p grant.Party, transport http.RoundTripper) (*Gate, error) {
 	if p.Record != nil {
 		return Discover(ctx, provider, p.Record, transport)
@@ -107,7 +108,7 @@ func DiscoverLast(ctx context.Context, provider registry.ID, p grant.Party, tran
 }
 
 // Now returns the time on the gate's clock. Sign grants with this time, because users' clocks are often wrong. The result is
-// clamped to within a day of the local clock, or a gate could trick the holder into signing a grant that lasts for years.
+// clamped to within a day of the local clock, so that a gate cannot trick the holder into signing a grant that lasts for years.
 func (g *Gate) Now() time.Time {
 	const most = 24 * time.Hour
 	return time.Now().Add(min(max(g.ahead, -most), most))

@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// An invitation can carry folders that already hold the customer's files. Its code then has the form SECRET@PROVIDER, so that a
-// wallet sends it to no other vault. It is redeemed at PathInvitation (apps/FORMAT.md, "An invitation with folders").
+// An invitation can include folders that already hold the customer's files. The code of such an invitation has the form
+// SECRET@PROVIDER, so that a wallet sends the code only to that provider's vault. The wallet redeems it at PathInvitation
+// (apps/FORMAT.md, "An invitation with folders").
 
 // Redemption is the body of a POST to PathInvitation.
 type Redemption struct {
@@ -36,8 +37,8 @@ type InvitedPlace struct {
 // HasFolders reports whether code belongs to an invitation with folders.
 func HasFolders(code string) bool { return strings.Contains(code, "@") }
 
-// ErrHasFolders is returned if an invitation with folders is passed to Session.Place, which cannot deliver them. Use
-// Session.Redeem.
+// ErrHasFolders is returned if an invitation with folders is passed to Session.Place, which cannot hand over existing folders.
+// Use Session.Redeem.
 var ErrHasFolders = grant.Errorf(Invalid, "this invitation carries your existing folders, and was not used")
 
 // Redeem assigns an invitation's folders to the holder. It is idempotent for the same holder.

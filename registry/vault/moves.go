@@ -31,8 +31,8 @@ func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []stri
 		err = afterTest(ctx, func() error {
 			return s.call(ctx, http.MethodPost, PathPlaces+url.PathEscape(id), "application/json", body, new(CopiedFiles))
 		})
-		// During an upgrade, a 0.21.0 gate may respond with WrongMethod. The DELETE then either forces the wallet to compare the
-		// folder again, or deletes the whole folder.
+		// Ignore WrongMethod, which a 0.21.0 gate may return during an upgrade. The DELETE below then either deletes the whole
+		// folder, or fails so that the wallet compares the folder again.
 		if err != nil && !errors.Is(err, WrongMethod) {
 			return err
 		}

@@ -11,14 +11,14 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Length limits in bytes for a file name and for each of its path segments, measured on its StoredName.
+// The maximum lengths of a file name and of each path segment in it. They count the bytes of the result of StoredName.
 const (
 	MaxName    = 1024
 	MaxSegment = 255
 )
 
-// CheckName validates a file name relative to a folder, such as "2026/march.json". It rejects names that an upstream server, or a
-// file system that receives a copy, could interpret as another path. The error's reason is Invalid.
+// CheckName validates a file name relative to a folder, such as "2026/march.json". It rejects names that could be interpreted as
+// another path, either by an upstream server or by a file system to which the file is copied. The error's reason is Invalid.
 func CheckName(name string) error {
 	if strings.Contains(name, "%") && encodedDots.MatchString(name) {
 		return grant.Errorf(Invalid, "file name %.80q: a path segment must not consist only of %%2e, "+

@@ -33,7 +33,7 @@ const (
 	Damaged          grant.Reason = "damaged" // a stored file is missing, or does not match its digest
 	Moving           grant.Reason = "moving"  // the folder is read-only while it moves to another vault
 
-	// Only a gate with an upstream returns these, when a folder is moved or deleted.
+	// Only a gate with an upstream returns these reasons, and only when a folder is moved or deleted.
 	Testing       grant.Reason = "testing"        // the gate's test of its upstream is still running
 	UnsafeStorage grant.Reason = "unsafe-storage" // the upstream has not passed the gate's test
 	FilesRemain   grant.Reason = "files-remain"   // the folder is deleted, but its files may remain
@@ -90,7 +90,7 @@ func ReasonOf(status int) grant.Reason {
 	return ""
 }
 
-// Temporary reports whether retrying the same request may succeed later, without new consent from anybody.
+// Temporary reports whether retrying the same request may succeed later, without anybody having to consent again.
 func Temporary(err error) bool {
 	status := StatusOf(grant.ReasonOf(err))
 	return status == http.StatusTooManyRequests || status >= 500
@@ -116,7 +116,7 @@ type Problem struct {
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error
 }
 
-// causes maps each reason that implies a cause to that cause.
+// causes holds the cause.Cause for each grant.Reason that implies one.
 var causes = map[grant.Reason]cause.Cause{Damaged: cause.FileDamaged, Full: cause.DiskFull, RateLimited: cause.RateLimit}
 
 // ProblemOf converts e to a Problem, and sets only the fields that the RFC 6749 and RFC 9457 forms share.

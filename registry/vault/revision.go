@@ -8,8 +8,8 @@ import (
 // HeaderRevision carries the Revision of the gate's last write to a file at an upstream. It is sent only to the holder.
 const HeaderRevision = "Dcann-Revision"
 
-// Revision orders the versions of a file at an upstream, whose own timestamps are unreliable after a restore (apps/FORMAT.md,
-// "Files"). Within a series, each version overwrote the previous one. The zero value is an unknown revision.
+// Revision orders the versions of a file at an upstream, because the upstream's own timestamps are unreliable after a restore
+// (apps/FORMAT.md, "Files"). Within a series, each version overwrote the previous one. The zero value is an unknown revision.
 type Revision struct {
 	Series string `json:"series"`
 	Number int64  `json:"number"`

@@ -28,8 +28,8 @@ type Session struct {
 	// read fails with Unavailable. Zero disables resuming. Set it before the first call.
 	ResumeFor time.Duration
 
-	// StoredGrant is the optional JWT of the scope's grant, or of a predecessor at this provider. It lets a gate report that a
-	// grant has ended even after losing the grant in a restore. Set it before the first call.
+	// StoredGrant is an optional JWT: the grant that the scope names, or one of that grant's predecessors at this provider. With
+	// it, a gate can report that the grant has ended, even if a restore has lost the grant. Set it before the first call.
 	StoredGrant string
 
 	by    grant.Signer
@@ -63,8 +63,8 @@ func (s *Session) Token(ctx context.Context) (*Token, error) {
 	return t, nil
 }
 
-// send makes a request with an access token. If the gate rejects the token, as it may after a restore, send discards it and
-// retries once with a new one, unless the body is a stream.
+// send makes a request with an access token. If the gate rejects the token, as it may after a restore, send retries once with a
+// new token. It cannot retry if the body is a stream.
 func (s *Session) send(ctx context.Context, method, route string, header http.Header, body io.Reader) (*http.Response, error) {
 	if header == nil {
 		header = http.Header{}
@@ -121,7 +121,8 @@ func (s *Session) change(ctx context.Context, method, route string, header http.
 	return s.Gate.confirm(answer, readBack)
 }
 
-// pages calls get once per page, with the query for the previous page's cursor, until get returns an empty cursor.
+// pages calls get once per page, until get returns an empty cursor. Each call receives a query string with the cursor from the
+// previous call.
 func (s *Session) pages(get func(query string) (next string, err error)) error {
 	for after := ""; ; {
 		next, err := get("?after=" + url.QueryEscape(after))

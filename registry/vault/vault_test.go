@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A gate is the server in front of a vault. In each case, a fake gate gives one hostile response, at the path that
-// ends in route. The tests of apps/gate cover honest gates.
+// In each case, a fake gate sends one hostile response, for the path that ends in the case's route. The tests of apps/gate cover
+// honest gates.
 func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	key := testkit.Key()
@@ -128,7 +128,8 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	}
 }
 
-// A 0.20.0 gate never sends a cause, and no gate sends one with an internal error, so the client must infer "outcome-unknown".
+// The client must infer the cause "outcome-unknown" itself, because gates send no cause with an internal error, and 0.20.0 gates
+// send no causes at all.
 func TestWriteThatFailsInsideGateHasUnknownOutcome(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	for body, want := range map[string]string{

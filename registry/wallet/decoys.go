@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// decoyHalf is the length in bytes of each half of a decoy. Decoys hide how many strands a record has. The holder must be able to
-// distinguish them from private strands, or no decoy could ever be replaced and the list could only grow. A decoy is therefore 16
-// random bytes followed by 16 bytes of their HMAC, under a secret derived from the holder's key. Without that key, it looks like
-// any other digest.
+// decoyHalf is the length in bytes of each half of a decoy. A decoy is 16 random bytes followed by 16 bytes of their HMAC, under
+// a secret derived from the holder's key. Without that key, it looks like any other digest, and so hides how many strands a
+// record has. With the key, the holder can distinguish decoys from private strands. Otherwise no decoy could ever be replaced,
+// and the list of digests could only grow.
 const decoyHalf = 16
 
 type decoys struct{ secret [32]byte }
@@ -44,7 +44,7 @@ func (d decoys) made(digest registry.Digest) bool {
 	return hmac.Equal(d.tag(sum[:decoyHalf]), sum[decoyHalf:])
 }
 
-// insert adds a strand's digest to digests, replacing one of this key's decoys if possible. Otherwise it appends the digest, and
+// insert adds a strand's digest to digests, in place of a decoy that d recognises. If there is none, it appends the digest, and
 // pads the list with decoys to 8, 16, 32 or 64 entries.
 func (d decoys) insert(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
 	placed := slices.Clone(digests)

@@ -13,15 +13,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. The destination's log
-// continues from the entries that it already has for the passport, and after a restore those may differ from the passport's
-// history.
+// A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. A restore can cause such a
+// rejection: the destination must continue from the entries that its log already has for the passport, and these may then differ
+// from the passport's history.
 
-// CheckDestination checks that the destination registry can accept the passport from the source. Call it before signing a
-// transfer, as Move does. The error's kind is Conflict if the destination cannot. Repeating a move that the source lost in a
-// restore is allowed.
+// CheckDestination checks that the destination registry can accept the passport from the source, and returns an error of kind
+// Conflict if not. Call it before signing a transfer, as Move does. It allows a move to be repeated if the source lost that move
+// in a restore.
 //
-// The destination's proof is verified if the wallet trusts its log. Otherwise the node's response is taken on trust.
+// The destination's proof is verified if the wallet trusts the destination's log. Otherwise the node's response is taken on
+// trust.
 func (w *Wallet) CheckDestination(ctx context.Context, source, destination *client.Client, id registry.ID) error {
 	here, _, err := source.Bundle(ctx, id, proof.Query{}, true)
 	if err != nil {
@@ -36,7 +37,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, source, destination *clie
 		return err
 	}
 
-	if logged.Count > left.Count { // the passport may have arrived there in a move that the source has lost
+	if logged.Count > left.Count { // the source may have lost an earlier move to this destination
 		home, err := bundleAtHome(ctx, destination, id)
 		if err != nil && !errors.Is(err, registry.Misdirected) {
 			return err
@@ -82,7 +83,7 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 	about.Record = &proof.History{ID: id}
 	trust, err := w.demanded(ctx, &about)
 	if errors.Is(err, ErrNoTrust) {
-		trust, _ = w.Dir.pinned(id) // Prove reports a damaged trust file
+		trust, _ = w.Dir.pinned(id) // ignore a damaged trust file here, because Prove reports it
 	} else if err != nil {
 		return none, err
 	}
@@ -95,7 +96,8 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 	return openingInMap(id, b.Subject.Map, b.Seal)
 }
 
-// openingLeftIn returns the opening with which a passport last left a country. It is zero if the passport never lived there.
+// openingLeftIn returns a passport's opening as of its last departure from a country. It is zero if the passport never lived
+// there.
 func openingLeftIn(b *proof.Bundle, country registry.Country) (merkle.Opening, error) {
 	closing, left := lastClosingBy(b, country)
 	if !left {
@@ -117,8 +119,8 @@ func openingInMap(id registry.ID, mapProof proof.Bytes, seal proof.Seal) (merkle
 	return merkle.CheckSubject(mapProof, merkle.Hash(seal.Root), merkle.RecordKey(string(id)))
 }
 
-// bundleAtHome follows a passport's moves from a registry to its current country, and returns its unverified bundle from there.
-// The error's kind is Misdirected if the passport lives in no country.
+// bundleAtHome starts at the given registry and follows a passport's moves. It returns the unverified bundle from the passport's
+// current country. The error's kind is Misdirected if the passport lives in no country.
 func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*proof.Bundle, error) {
 	home, err := from.Home(ctx, id)
 	if err != nil {
@@ -128,9 +130,9 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// erasedAfterArrival reports whether a passport moved from the source to the destination country (to) and has since been erased,
-// which leaves no history to compare. If the destination was restored after the passport last left it, the erased record may be
-// from the earlier stay, and the result is false. home may be nil.
+// erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased, which
+// leaves no history to compare. It returns false if the passport lived in that country before and its registry has been restored
+// since, because the erased record may then date from that earlier stay. home may be nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false
@@ -144,8 +146,8 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 
-// hasMove reports whether the history in a passport's current country includes the move that the source has closed, or the lost
-// move that this one repeats.
+// hasMove reports whether the history in home, the bundle from a passport's current country, includes the move that the source
+// has closed. If that move repeats one that a restore lost, the lost move counts too.
 func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
 		return true

@@ -15,7 +15,7 @@ import (
 
 const testID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
-// The wallet directory is under XDG_DATA_HOME if that is an absolute path, and otherwise under HOME. cases maps each expected
+// The wallet directory is under XDG_DATA_HOME if that is an absolute path, and otherwise under HOME. The table maps each expected
 // directory to its environment.
 func TestDefaultDir(t *testing.T) {
 	t.Parallel()

@@ -70,8 +70,9 @@ func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	return nil
 }
 
-// AddStrand adds a strand to the record, replacing one of key's decoys if there is one. Save a private strand's disclosure with
-// Dir.KeepStrand before submitting it, because a registry may withhold it. The error's kind is Invalid if the passport is full.
+// AddStrand adds a strand to the record. If the record has a decoy that was made with key, the strand replaces it. Save a private
+// strand's disclosure with Dir.KeepStrand before submitting the operation, because a registry may withhold the disclosure. The
+// error's kind is Invalid if the passport is full.
 func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error {
 	own, err := decoysOf(key)
 	if err != nil {

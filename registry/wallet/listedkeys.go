@@ -29,9 +29,9 @@ func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) e
 	return nil
 }
 
-// KeyID returns the id to use for key in r, the record that follows the past operations. This is key's existing id in r, or else
-// the first free <use>-<n> that no other key has ever had. JWT libraries cache keys by id, so under a reused id they would reject
-// the new key and accept the old one.
+// KeyID returns the id to use for key in r. The past parameter lists the operations before r. If r already lists the key, the
+// result is its existing id. Otherwise it is the first free <use>-<n> that no other key has ever had. Ids must not be reused,
+// because JWT libraries cache keys by id, and would reject the new key and accept the old one.
 func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
 	taken := TakenKeyIDs(past, key)
 	for _, listed := range r.Keys {

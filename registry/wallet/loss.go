@@ -95,8 +95,8 @@ func (l *Loss) refusal() error {
 	return errtag.ChangesLost.Wrap(l.errorf("%s", l.needs), l.noun(), l.id)
 }
 
-// unfinished is like refusal, but also fails if the owner has signed since the restore without repeating every lost change. l may
-// be nil.
+// unfinished returns the error from l.refusal, if any. It also fails if the owner has signed only some of the lost changes again.
+// l may be nil.
 func (l *Loss) unfinished() error {
 	if l == nil {
 		return nil
@@ -141,8 +141,9 @@ func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss compares the record's current proof (now) with its newest proof in proofs/lost. It fails with kind Conflict
-// if clients that saw the lost proof will reject the record until its owner signs again. An unreadable proof is ignored.
+// CheckAcceptedLoss compares "now", the record's current proof, with the record's newest proof in proofs/lost. It fails with kind
+// Conflict if the owner must sign again before clients that saw the lost proof will accept the record. An unreadable proof is
+// ignored.
 func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 	if now.Record(id).History() == nil {
 		return nil
@@ -202,9 +203,8 @@ func (d Dir) lostFile(file string, timelineNumber uint64) string {
 	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", timelineNumber, filepath.Base(file)))
 }
 
-// LostOperations returns a record's operations that appear in the wallet's saved proofs but are missing from the list present.
-// The keys in these operations may have signed grants. LostOperations skips unreadable proofs, and does not set Undone. d must
-// not be empty.
+// LostOperations returns the record's operations that are in the wallet's saved proofs but not in the "present" list. The keys in
+// these operations may have signed grants. LostOperations skips unreadable proofs, and does not set Undone. d must not be empty.
 func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost []registry.Accepted) {
 	current, _ := d.ProofFiles(id)
 	files := []string{current}

@@ -12,10 +12,10 @@ import (
 
 // A registry that is restored from a backup may lose a finished move, and show the passport as it was before. For example, a
 // passport moves from xa to xb, and xa is then restored from an older backup. Both countries now prove that they have the
-// passport. But xb's proof includes a closing that xa signed before the restore, and that xa's proof lacks.
+// passport. But xb's proof includes a closing that xa signed before the restore, and xa's own proof lacks that closing.
 //
-// The holder then signs the transfer in xa again. That second branch of the history only points clients to xb. The wallet keeps
-// the proof from xb, and ignores the branch.
+// The holder then signs the transfer in xa again. This creates a second branch of the history, whose only purpose is to point
+// clients to xb. The wallet keeps the proof from xb, and ignores the branch.
 
 // lostMove is the error for a registry that has lost a passport's move in a restore.
 type lostMove struct {
@@ -25,8 +25,8 @@ type lostMove struct {
 
 func (e lostMove) Unwrap() error { return e.error }
 
-// leftBeforeRestore compares two countries' proofs of the same passport, abroad and restored. It reports whether the second
-// country has lost a move, and returns the destination of the move to repeat. Both proofs are verified, and either may be nil.
+// leftBeforeRestore takes two countries' proofs of the same passport. It reports whether the country that issued "restored" has
+// lost a move that "abroad" contains, and returns that move's destination. Both proofs must be verified, and either may be nil.
 func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, left bool) {
 	if abroad == nil || restored == nil || abroad.Country() == restored.Country() {
 		return "", false
@@ -41,7 +41,8 @@ func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, lef
 		return "", false
 	}
 
-	// The first unknown move was lost if it left this country on an earlier timeline, that is, before a restore.
+	// Take the first move that the restored proof lacks. It was lost if this country closed it on an earlier timeline, before a
+	// restore.
 	closing := abroad.Record.Closings[knownMoves]
 	if closedBy(closing) != restored.Country() || closing.Seal.Epoch >= restored.Seal.Epoch {
 		return "", false
@@ -79,8 +80,8 @@ func (t Proved) checkLostMove(c *client.Client) error {
 	return lostMove{errtag.TransferLost.Wrap(err, c.Base(), to, id), to}
 }
 
-// checkHome checks that c is not the registry of a country that the passport has left. If the saved proof contains a move and was
-// issued by a different country, c must prove that the passport has since moved to c's country.
+// checkHome checks that the passport has not left c's country. If the saved proof contains a move and comes from another country,
+// c must prove that the passport has since moved to c's country.
 func (w *Wallet) checkHome(ctx context.Context, c *client.Client, id registry.ID) error {
 	kept, _ := w.Dir.Kept(id) // Prove reports a damaged proof
 	if kept.Proof == nil || len(kept.Proof.Record.Closings) == 0 {

@@ -25,8 +25,9 @@ type Closing struct {
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing that includes the private strands in the list granted. It reveals to the source only the strands
-// that the passport still lists. fetch must call client.Client.Bundle for the passport, and its error is returned unchanged.
+// FetchClosing fetches a Closing that includes the private strands in the "granted" list. Strands that the passport no longer
+// lists are not revealed to the source. fetch must call client.Client.Bundle for the passport, and its error is returned
+// unchanged.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})
 	if err != nil || len(c.Bundle.Record.Entries) == 0 {

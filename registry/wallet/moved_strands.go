@@ -39,8 +39,9 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	return FetchClosing(m.privateStrands, fetch)
 }
 
-// choose calls m.Hide to set m.Discreet, at most once, and only if some private strands are accepted. Gates never accept private
-// strands, so if such an acceptance is left behind, the holder must ask the provider for a new one.
+// choose sets m.Discreet by calling m.Hide. It does so at most once, and only if a provider has accepted a private strand. The
+// choice matters because gates never accept private strands: to replace an acceptance that is left behind, the holder must ask
+// the provider.
 func (m *mover) choose(accepted []string) (err error) {
 	if m.Discreet || m.Hide == nil || len(accepted) == 0 {
 		return nil
@@ -50,7 +51,8 @@ func (m *mover) choose(accepted []string) (err error) {
 	return err
 }
 
-// chooseBeforeTransfer calls choose before anything is signed. If the source does not reveal the strands, arrive calls it later.
+// chooseBeforeTransfer calls m.choose before anything is signed. If the source does not reveal the strands, m.arrive makes that
+// call later.
 func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Replay, from registry.Country) error {
 	if m.Discreet || m.Hide == nil {
 		return nil

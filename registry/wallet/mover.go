@@ -23,17 +23,17 @@ type Move struct {
 	Key                 jws.Signer     // a rotation key
 	Source, Destination *client.Client // both must read with wire.Linearizable
 
-	// Transfer is a callback that must sign and send the draft from the package-level function Transfer. It is not called if the
-	// transfer is already logged.
+	// Transfer must sign and send the draft that the function wallet.Transfer returns. It is not called if the transfer is
+	// already logged.
 	Transfer func(context.Context) error
 
 	Wait     time.Duration // the longest time to wait for the recovery window to end
 	Overdue  time.Duration // how long after the window's end to wait for the source to close the passport
 	Discreet bool          // leave private strands' acceptances behind: see Closing.LeaveBehind
 
-	// Hide is called if Discreet is false and a provider has accepted a private strand, before the move makes that acceptance
-	// public. Hide receives the IDs of the accepted private strands, and returns the value for Discreet. If Hide is nil, the
-	// acceptances move with the passport.
+	// Hide decides whether private strands' acceptances are left behind, because the move would make them public. It is called
+	// only if Discreet is false and a provider has accepted a private strand. It receives the IDs of the accepted private
+	// strands, and returns the value for Discreet. If Hide is nil, the acceptances move with the passport.
 	Hide func(strands []string) (bool, error)
 }
 
@@ -174,7 +174,8 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 		return err
 	}
 
-	// Do not submit if the destination's entries differ from the history: it might accept the passport, but could never prove it.
+	// Do not submit the arrival if the destination's entries differ from the passport's history. The destination might accept the
+	// passport, but could never prove it.
 	refusal := registry.Errorf(registry.Conflict, "the passport %s has not arrived: the log of country %s has other entries of it "+
 		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
 		m.ID, m.To)
@@ -199,7 +200,7 @@ func (m *mover) keepArrival(ctx context.Context) error {
 		return nil
 	}
 	t, err := m.prove(ctx, m.Destination, m.ID, m.Source, m.Destination)
-	if errors.Is(err, errtag.Emigrated) { // the move was repeated after the passport had moved on
+	if errors.Is(err, errtag.Emigrated) { // the passport has since moved to another country
 		return nil
 	}
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Outbox is a file that holds a signed object from before it is sent until the response has been shown to the user. If the
-// response is lost or the program is killed, the file is the only way to learn whether the registry has the object, or what
-// identifier a new record has. Submission is idempotent, so it is always safe to resend the object.
+// Outbox is a file that holds a signed object. The object is saved before it is sent, and kept until the user has seen the
+// response. If the response is lost or the program is killed, the file is the only way to learn whether the registry has the
+// object, or what identifier a new record has. Submission is idempotent, so it is always safe to resend the object.
 //
 // A file lock serialises the programs that use the same outbox.
 type Outbox struct {
@@ -47,7 +47,7 @@ const maxOutbox = 1 << 20
 const outboxPoll = 20 * time.Millisecond
 
 // OpenOutbox opens and locks the outbox at path, creating it if necessary. If another process holds the lock, OpenOutbox calls
-// the callback waits once, and blocks until the lock is free or ctx is done. The caller must call Close.
+// waits() once, and blocks until the lock is free or ctx is done. The caller must call Close.
 func OpenOutbox(ctx context.Context, path string, waits func()) (*Outbox, error) {
 	b := &Outbox{path: path}
 	if err := b.open(ctx, waits); err != nil {

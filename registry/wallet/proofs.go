@@ -29,8 +29,8 @@ func (d Dir) ProofFiles(id registry.ID) (bundle, trust string) {
 type Kept struct {
 	Proof *proof.Bundle // the latest proof, with the whole history; nil if there is none
 
-	// Since holds the operations that the registry has acknowledged or proved after Proof. The value is the act for the wallet's
-	// own operations, and "" for others. If Proof is nil, Since is stale and meaningless.
+	// Since holds the operations that the registry has acknowledged or proved after Proof. The wallet's own operations map to
+	// their act, and all others to "". If Proof is nil, Since is stale and meaningless.
 	Since map[registry.OpID]registry.Act
 
 	signed map[registry.OpID]bool // see NoteSigned
@@ -44,8 +44,9 @@ func (d Dir) signed(id registry.ID) string {
 	return filepath.Join(string(d), "proofs", string(id.Create())+".signed")
 }
 
-// NoteSigned records an operation that this wallet has signed for somebody else to send. The operation then is not reported as
-// News if it appears, nor as a Loss if it never does. NoteSigned does nothing if the wallet has no saved proof of the record.
+// NoteSigned records an operation that this wallet has signed for somebody else to send. The wallet then does not report it as
+// News if it is logged, or as a Loss if it is never logged. NoteSigned does nothing if the wallet has no saved proof of the
+// record.
 func (d Dir) NoteSigned(op *registry.Operation) error {
 	path, _ := d.ProofFiles(op.ID)
 	if _, err := os.Stat(path); d == "" || err != nil {
@@ -62,8 +63,8 @@ func (d Dir) NoteSigned(op *registry.Operation) error {
 // proof of the record.
 func (d Dir) NoteMade(op *registry.Operation) error { return d.note(op, op.Act) }
 
-// NoteSeen records a proved operation that somebody else has made. It is still reported as News, and every later bundle must
-// include it.
+// NoteSeen records a proved operation that somebody else has made. Every later bundle must include the operation. Noting it does
+// not stop it from being reported as News.
 func (d Dir) NoteSeen(op *registry.Operation) error { return d.note(op, "") }
 
 func (d Dir) note(op *registry.Operation, own registry.Act) error {
@@ -123,7 +124,7 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 }
 
 // KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the previously saved state,
-// which is passed as before. Call Kept.Review first: if the two proofs disagree, the old one is evidence.
+// which the caller passes in the "before" parameter. Call Kept.Review first: if the two proofs disagree, the old one is evidence.
 func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {

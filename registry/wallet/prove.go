@@ -35,15 +35,15 @@ type Proved struct {
 	trust Trusted
 }
 
-// Accept saves a proof in place of the previous one, which acknowledges its News. After a Loss, the previous proof is preserved
-// in the directory proofs/lost.
+// Accept saves t in place of the previous proof, and so acknowledges t.News. After a Loss, the previous proof is preserved in the
+// directory proofs/lost.
 func (w *Wallet) Accept(t Proved) error {
 	w.sayNews(t)
 	return w.keep(t)
 }
 
-// KeepKnown saves a proof only if it has no News. Otherwise the old proof stays, so that every check reports the News again, and
-// the error's kind is Conflict, or Gone for an erasure. The kind is Unverifiable until a Loss is repaired.
+// KeepKnown saves a proof only if it has no News. Otherwise it keeps the old proof, so that every check reports the News again,
+// and fails with kind Conflict (Gone for an erasure). While a Loss is unrepaired, it fails with kind Unverifiable.
 func (w *Wallet) KeepKnown(t Proved) error {
 	if err := t.Loss.unfinished(); err != nil {
 		w.sayNews(t)
@@ -112,8 +112,9 @@ func (w *Wallet) Prove(ctx context.Context, c *client.Client, id registry.ID) (P
 	return w.prove(ctx, c, id)
 }
 
-// ProveAnyAge is like Prove, but also returns a proof whose only fault is its age, with Untimely set. Use it to revoke a grant,
-// which is safe on stale data. Nothing from such a proof is saved. Untimely may be set even if a later check returns an error.
+// ProveAnyAge is like Prove, but also returns a proof whose only fault is its age, with Untimely set. Use it when revoking a
+// grant, because stale data does no harm there. Nothing from such a proof is saved. Untimely may be set even if a later check
+// returns an error.
 func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.ID) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, nil)
 	if err != nil {
@@ -122,7 +123,7 @@ func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.
 	return w.review(ctx, c, id, t)
 }
 
-// prove implements Prove. The parameter believed lists the registries whose keys are trusted on first use: see trustFor.
+// prove implements Prove. The "believed" parameter lists the registries whose keys are trusted on first use: see trustFor.
 func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, believed)
 	if err != nil {
@@ -212,9 +213,9 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		"move that file away", err, file), id)
 }
 
-// History fetches and verifies a record's history, in preparation for signing an operation. The history must include every
-// operation that the wallet has seen proved. If it does not, the error's kind is Unverifiable, unless a restore lost those
-// operations and the owner has signed since.
+// History fetches and verifies a record's history, in preparation for signing an operation. It fails with kind Unverifiable if
+// the history lacks an operation from an earlier proof. There is one exception: a restore lost the operation, and the owner has
+// signed a new one since.
 func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept Kept
 	if w.Dir != "" {

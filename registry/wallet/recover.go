@@ -43,8 +43,7 @@ func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey
 	return signers
 }
 
-// Undoable returns the operations that key can undo now, oldest first. Undoing one undoes those after it,
-// too.
+// Undoable returns the operations that key can still undo, oldest first. Undoing an operation also undoes all later ones.
 func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []registry.EffectiveOperation, err error) {
 	for _, s := range history.Lineage().Stack {
 		d, err := Recover(history, s.Op)

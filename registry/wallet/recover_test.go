@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A rotation key can undo the recent operations of weaker keys. From strongest to weakest, the keys are safe, middle and
-// daily.
+// A rotation key can undo the recent operations of weaker keys. From strongest to weakest, the keys are named "safe", "middle"
+// and "daily".
 func TestUndoableOperations(t *testing.T) {
 	t.Parallel()
 	safe := testkit.Key()

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Repairable reports whether Repair has something to sign. It is false if the wallet lacks a copy of any lost operation, because
-// repeating only the others could make clients accept a key that the missing operation removed.
+// Repairable reports whether Repair has something to sign. It is false unless the wallet has a copy of every lost operation. A
+// missing operation may have removed a key, and a repair without it could make clients accept that key again.
 func (l *Loss) Repairable() bool {
 	if len(l.Operations) == 0 || len(l.Unsaved) > 0 || l.Now == nil {
 		return false
@@ -19,14 +19,13 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if it is rejected by
-// clients that saw the lost changes. Those changes may be a thief's, so a repair must not bring back the keys that they added.
+// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if clients that saw
+// the lost changes reject it. The lost changes may be a thief's, so a repair must not bring back the keys that they added.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an
-// operation that lists a new device's key. The operation must come from this wallet or, failing that, be signed by the backup's
-// strongest key and be accepted by clients. A key's rank in a later record is not enough, because a stolen key can rank itself
-// first.
+// operation that lists a new device's key. If this wallet did not make the operation, the backup's strongest key must have signed
+// it, and clients must accept it. A key's rank in a later record is not enough, because a thief can rank a stolen key first.
 func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
@@ -58,7 +57,7 @@ func (l *Loss) recoveryKey() (key jws.Multikey) {
 	return key
 }
 
-// backup returns the record as the restored backup has it: the last version before the lost operations.
+// backup returns the record as of the restored backup, which is the last version before the lost operations.
 func (l *Loss) backup() (last *registry.Record) {
 	for _, o := range l.Before.Operations()[:l.Operations[0].Operation.Seq] {
 		if o.Operation.Record != nil {
@@ -101,7 +100,8 @@ func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, iat time.Time, e
 		d.Record = wanted
 	}
 
-	// Clients only accept a repair that is dated after the lost operations, whose signer's clock may have been ahead.
+	// Clients only accept a repair that is dated after the lost operations. Their dates may be in the future, if the signer's
+	// clock was ahead.
 	latest := now.Unix()
 	for _, o := range l.Before.Operations() {
 		latest = max(latest, o.Operation.Iat+1)
@@ -136,9 +136,10 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 	return "", err
 }
 
-// wanted returns the record that the repair should produce. Normally that is the saved record. If the owner has signed since the
-// restore, for example to recover with new keys, it is the current record with the lost operations' key removals and strand
-// changes applied. The key that signed the recovery is never removed, since it may be the only recovery sheet.
+// wanted returns the record that the repair should produce. Normally that is the saved record. But the owner may have signed
+// since the restore, for example to recover with new keys. Then wanted starts from the current record, and applies the key
+// removals and strand changes of the lost operations. It never removes the key that signed the recovery, which may be the only
+// recovery sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()
 	if !l.ownerHasSigned() {

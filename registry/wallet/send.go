@@ -45,9 +45,9 @@ func mayBeTaken(err error, l Letter) Unanswered {
 // Send signs an object, saves its private strands, writes it to the outbox, and submits it. For an operation, it then waits for
 // the proof and saves that. c should read with wire.Linearizable.
 //
-// If the outbox already holds an object, Send resubmits that one, which is safe because submission is idempotent. If the registry
-// definitively rejects the old object, usually for its age, it was never accepted, and Send signs a new one. Send also signs a
-// statement again if the registry has accepted it, but a newer one may have replaced it.
+// If the outbox already holds an object, Send resubmits that one, which is safe because submission is idempotent. Send signs a
+// new object in two cases. Either the registry definitively rejects the old one, usually for its age, which shows that it was
+// never accepted. Or the old one is an accepted statement that a newer statement may have replaced.
 //
 // After a success, the object is still in the outbox: call Outbox.Empty once the result is safely recorded. The error is
 // Unanswered if the outcome is unknown.
@@ -83,7 +83,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case ctx.Err() != nil:
 			return l, result, mayBeTaken(registry.Errorf(registry.Unavailable, "interrupted before the registry answered"), l)
 		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again):
-			if again || result.Op != "" { // otherwise the client has already set the cause if an attempt may have been stored
+			if again || result.Op != "" { // for a first send, the client has already set the cause if needed
 				return l, result, mayBeTaken(err, l)
 			}
 			return l, result, Unanswered{err, l}
@@ -160,9 +160,9 @@ func (w *Wallet) keepStrands(l Letter) error {
 	return nil
 }
 
-// later returns a Unix time after iat, and waits up to a second for the clock to reach it. Without a later time, an object that
-// is signed again could be identical to the first. Without the wait, a statement could be dated in the future, and the registry
-// would reject the next statement as older.
+// later returns a Unix time after iat, and waits up to a second for the clock to reach it. The later time makes an object that is
+// signed again differ from the original. The wait keeps a statement from being dated in the future, which would make the registry
+// reject the next statement as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
 		timeutil.Sleep(ctx, min(ahead, time.Second))
@@ -178,8 +178,8 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	}
 
 	if l.IsStatement() {
-		// A record does not show acceptances of private strands. For those, the position never matches, so the statement is
-		// always signed again.
+		// A record does not show acceptances of private strands. The comparison below therefore never matches such an acceptance,
+		// and it is always signed again.
 		record, err := c.Record(ctx, l.ID)
 		if err == nil && record.Position != taken.Position {
 			err = outdated("a newer statement may have replaced it since")

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// When Send resubmits an object from the outbox, an earlier attempt may have succeeded, whatever error this attempt gets.
+// If Send resubmits an object from the outbox and gets an error, the outcome is unknown, because an earlier attempt may have
+// succeeded.
 func TestOutcomeIsUnknownIfResendFails(t *testing.T) {
 	outbox, err := OpenOutbox(t.Context(), filepath.Join(t.TempDir(), "outbox"), func() {})
 	if err != nil {

@@ -48,8 +48,8 @@ func (p StrandAdder) Add(ctx context.Context, draft *wallet.Draft, strand regist
 	return draft.AddStrand(p.Key, strand)
 }
 
-// othersDecoys returns the digests in a draft for which the registry has no strand. The registry could omit a real
-// strand, so the holder is asked once to confirm that none is missing.
+// othersDecoys returns the digests in a draft that appear to be decoys, because the registry has no strand for them. The registry
+// could omit a real strand, so the holder is asked once to confirm that no strand is missing.
 func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]registry.Digest, error) {
 	inv := p.Inventory
 	unknown := func() []registry.Digest {

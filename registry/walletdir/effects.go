@@ -29,7 +29,7 @@ func (e Effects) HasRemoval() bool {
 	return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss })
 }
 
-// HasUnknownStrand reports whether an effect concerns an unknown strand, which Inventory.Fetch might identify.
+// HasUnknownStrand reports whether an effect concerns an unknown strand, which StrandInventory.Fetch might identify.
 func (e Effects) HasUnknownStrand() bool {
 	return slices.ContainsFunc(e, func(e Effect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
 }
@@ -62,8 +62,8 @@ func (inv *StrandInventory) EffectsOf(seq uint64) Effects {
 	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
 }
 
-// EffectsOfUndoneOperation is like EffectsOf, for an operation that is being undone. It omits the warning about an identity change's
-// consequences, which the undo ends.
+// EffectsOfUndoneOperation is like EffectsOf, for an operation that is being undone. It does not warn about the consequences of
+// an identity change, because the undo ends them.
 func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) Effects {
 	e := inv.EffectsOf(seq)
 	for i := range e {
@@ -89,15 +89,15 @@ func PublicEffects(history *registry.Replay, seq uint64) []string {
 	return e.Texts()
 }
 
-// PreviewEffects returns the effects that the operation next would have if it disclosed the given strands. For an organisation,
-// next.Iat must be set, because that time distinguishes a stolen key from a retired one.
+// PreviewEffects returns the effects that a planned operation (next) would have if it disclosed the given strands. For an
+// organisation, next.Iat must be set, because that time distinguishes a stolen key from a retired one.
 func (inv *StrandInventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
 	return inv.effects(inv.History.InForce(), next, inv.Complete())
 }
 
-// effects compares an operation with the previous record, before. If complete is true, all unrecognised digests in that record
-// are decoys.
+// effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests in that
+// record are decoys.
 func (inv *StrandInventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
 	l := inv.History.Lineage()
 	switch op.Act {
@@ -158,7 +158,8 @@ func (e *Effects) rotation(before, after []jws.Multikey) {
 	}
 }
 
-// listed adds the effects of changes to the listed keys of a record. stolen holds the keys that next declares stolen.
+// listed adds the effects of changes to a record's listed keys. The "stolen" parameter holds the keys that the new record
+// declares stolen.
 func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey) {
 	before := previous.Keys
 	after := next.Keys

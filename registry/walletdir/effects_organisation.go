@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// thefts returns the keys that op lists as stolen. An organisation declares a theft by giving a key a retirement time that is
-// earlier than the operation's own time. Later operations repeat the retirement time, so thefts compares it with the time of the
-// first operation that listed it.
+// thefts returns the keys that op lists as stolen. An organisation declares a theft by backdating a key's retirement to before
+// the operation. Later operations repeat the retirement time, so thefts compares it only with the first operation that listed
+// that retirement.
 func (inv *StrandInventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil
@@ -44,7 +44,8 @@ func hasRetirement(r *registry.Record, k registry.Key) bool {
 	})
 }
 
-// voided describes what a stolen key invalidates. since is the Unix time of the theft, or 0 if that is unknown.
+// voided describes what the theft of a key invalidates. The "since" parameter is the Unix time of the theft, or 0 if that is
+// unknown.
 func voided(r *registry.Record, since int64) string {
 	text := "this invalidates everything it has ever signed"
 	if since > 0 {

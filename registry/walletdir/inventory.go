@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file tracks the strands of one record. Other files use the Inventory to describe an operation's effects, replace decoys
-// with strands, and prepare changes for offline signing.
+// This file tracks the strands of one record. Other files use the StrandInventory to describe an operation's effects, replace
+// decoys with strands, and prepare changes for offline signing.
 
 // StrandInventory holds the current and past strands of one record that this device knows. It needs no Owner.
 type StrandInventory struct {
@@ -31,8 +31,8 @@ type StrandInventory struct {
 	upperCase bool // write country codes in upper case in effects
 }
 
-// NewStrandInventory returns an Inventory with the strands from a verified history and from the wallet directory, plus any that are
-// passed as arguments. dir may be empty. On error, the result is still usable, but lacks the strands from dir.
+// NewStrandInventory collects the strands from a verified history and from the wallet directory, plus any that are passed as
+// arguments. dir may be empty. On error, the result is still usable, but lacks the strands from dir.
 func NewStrandInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*StrandInventory, error) {
 	inv := &StrandInventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {

@@ -147,8 +147,8 @@ func (m Monitor) notify(s *checkState, n Notice) error {
 	return nil
 }
 
-// update loads the state, passes it to the callback change, and saves it. A file error must not suppress notices, so after such
-// an error the callback receives an empty state and remembers = false.
+// update loads the state, calls change() on it, and saves it. A file error must not suppress notices, so change() is still called
+// after one, with an empty state and remembers = false.
 func (m Monitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: Version}

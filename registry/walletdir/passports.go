@@ -40,7 +40,8 @@ type lastSent struct {
 	Operation string `json:"operation"`
 }
 
-// RecordSentOperation records an operation that a registry has accepted, so that ListPassports includes its passport even without a proof.
+// RecordSentOperation records an operation that a registry has accepted, so that ListPassports includes the operation's passport
+// even without a proof.
 func RecordSentOperation(dir wallet.Dir, registryURL string, l wallet.Letter) error {
 	if dir == "" || l.IsStatement() {
 		return nil

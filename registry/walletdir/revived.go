@@ -10,8 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CheckRecoverySheetNotRevived fails if a registry restore has revived a replaced recovery sheet, that is, if the restore lost the changes
-// that removed the passport's first key. It finds those changes in dir's saved proofs. history may be nil.
+// CheckRecoverySheetNotRevived fails if a registry restore has made a replaced recovery sheet valid again. That happens if the
+// restore lost the changes that removed the passport's first key. The check looks for those changes in dir's saved proofs.
+// history may be nil.
 func CheckRecoverySheetNotRevived(history *registry.Replay, dir wallet.Dir) error {
 	if FirstKeyLostInRestore(history, dir) == "" {
 		return nil
@@ -21,7 +22,8 @@ func CheckRecoverySheetNotRevived(history *registry.Replay, dir wallet.Dir) erro
 		history.InForce().Rotation[0]))
 }
 
-// FirstKeyLostInRestore returns the key that had replaced the revived first key, or "" if CheckRecoverySheetNotRevived would succeed.
+// FirstKeyLostInRestore returns the new first key whose addition a restore has lost. It returns "" if
+// CheckRecoverySheetNotRevived would succeed.
 func FirstKeyLostInRestore(history *registry.Replay, dir wallet.Dir) jws.Multikey {
 	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
 		return ""

@@ -109,7 +109,8 @@ func ParseUnsignedChange(name string, text []byte) (u UnsignedChange, err error)
 	return u, err
 }
 
-// Sign signs the change, dated at the time when it will be sent. It fails if the change would be invalid at that time.
+// Sign signs the change, and dates it with the time at which it will be sent. It fails if the change would be invalid at that
+// time.
 func (u UnsignedChange) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
@@ -124,8 +125,8 @@ func (u UnsignedChange) Sign(key jws.Signer, at time.Time) (*registry.Operation,
 	return op, history.Check(op, max(registry.MillisOf(at), history.Lineage().Updated))
 }
 
-// draftAt returns the draft with its key retirement times set to the signing time. If they kept the earlier time at
-// which the change was prepared, they would declare the keys stolen.
+// draftAt returns the draft with its key retirement times moved to the signing time. Leaving them at the time of preparation
+// would backdate them, which declares the keys stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	if !RetiresKey(u.Draft.Content) {
 		return u.Draft
@@ -141,8 +142,8 @@ func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	return &d
 }
 
-// RetiresKey reports whether an organisation's operation retires a key as of the operation's own time. A registry rejects such an
-// operation before that time.
+// RetiresKey reports whether an organisation's operation retires a key at the operation's iat. A registry rejects such an
+// operation until that time has come.
 func RetiresKey(op registry.Content) bool {
 	if op.Record == nil || op.Record.Kind != registry.Organisation {
 		return false
