@@ -42,7 +42,7 @@ var commandLibraries = []string{
 // directWritersInLibraries is like directWriters, but lists the exceptions in commandLibraries.
 var directWritersInLibraries = map[string]string{
 	"the program chooses the names": "apps/demo/ apps/gate/admin/backup_origin.go federation/cosigner/checks.go " +
-		"internal/server/first_start.go node/accreditation/clerkpage/desk.go node/accreditation/clerkpage/notes.go " +
+		"internal/server/first_start.go node/accreditation/clerkpage/clerkpage.go node/accreditation/clerkpage/notes.go " +
 		"resolver/watch/state.go resolver/watch/recorddiff/store.go",
 	"it writes a declared target":        "internal/server/ready_file.go",
 	"it fills a cluster's own directory": "node/provision/files.go",
