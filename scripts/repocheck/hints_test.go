@@ -124,14 +124,14 @@ func readHints(t *testing.T) map[string]string {
 	return hints
 }
 
-// parseTagCall parses a call PACKAGE.NAME.Of(err, …). It returns "PACKAGE.NAME", and a placeholder for each argument after err.
+// parseTagCall parses a call PACKAGE.NAME.Wrap(err, …). It returns "PACKAGE.NAME", and a placeholder for each argument after err.
 func parseTagCall(n ast.Node) (tag string, subjects []any) {
 	call, _ := n.(*ast.CallExpr)
 	if call == nil || len(call.Args) == 0 {
 		return "", nil
 	}
 	method, _ := call.Fun.(*ast.SelectorExpr)
-	if method == nil || method.Sel.Name != "Of" {
+	if method == nil || method.Sel.Name != "Wrap" {
 		return "", nil
 	}
 	variable, _ := method.X.(*ast.SelectorExpr)
