@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// A deposed leader may apply entries of a newer term, and then still send a snapshot under its old term. A node that installed
-// this snapshot would have a state with a newer term than it has stored, and would refuse to restart.
+// A deposed leader may apply entries of a newer term, and then still send a snapshot under its old term. If a node installed this
+// snapshot, its state would have a newer term than its stored Raft term, and the node would refuse to restart.
 func TestSnapshotFromFutureTermIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -74,7 +74,7 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 			f.mustHavePassports(behind.name, all...)
 
 			mu.Lock()
-			installed := opened[behind.name] - before - 1 // the start itself opens it once
+			installed := opened[behind.name] - before - 1 // starting the node accounts for one open
 			mu.Unlock()
 			if installed != 1 {
 				t.Errorf("the snapshot was installed %d times, want 1", installed)

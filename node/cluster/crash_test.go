@@ -59,8 +59,8 @@ func startOnDisk(t *testing.T, dir string, disk vfs.FS) *node {
 	return n
 }
 
-// writeUntilPowerFails creates passports in parallel, and calls fail while the writes are running. It returns the passports that
-// were acknowledged before that call.
+// writeUntilPowerFails creates passports in parallel, and runs the callback while the writes are in progress. It returns the
+// passports that were acknowledged before the callback ran.
 func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*passport) {
 	t.Helper()
 	var mu sync.Mutex

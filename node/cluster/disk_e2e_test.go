@@ -37,7 +37,7 @@ func smallDisk(t *testing.T, size string) string {
 	return dir
 }
 
-// fillDisk leaves about left bytes free. The returned function frees the space again.
+// fillDisk fills the disk until only about the given number of bytes is free. The returned function frees the space again.
 func fillDisk(t *testing.T, dir string, left uint64) func() {
 	t.Helper()
 	space := health.NewFreeSpace(health.LocalDisk{}, dir, 0)

@@ -29,7 +29,7 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 			}
 		}
 
-		// The real member is admitted after it has lost its data.
+		// Once the real member has lost its data, its own request for admission succeeds.
 		f.server(name).halt()
 		f.server(name).wipe()
 		f.server(name).start()

@@ -26,7 +26,7 @@ type failover struct {
 	preVotes map[string]time.Time // when each node first requested a pre-vote
 }
 
-// forSeeds runs test once for each seed, on a new cluster.
+// forSeeds runs the test function once for each seed, on a new cluster.
 func forSeeds(t *testing.T, seeds, voters int, change func(name string, c *Config), test func(*testing.T, *failover)) {
 	t.Parallel()
 	for seed := range seeds {
@@ -45,7 +45,7 @@ func forSeeds(t *testing.T, seeds, voters int, change func(name string, c *Confi
 	}
 }
 
-// settleOn waits for a random time, and then records leader as the old leader, with its term and its followers.
+// settleOn waits for a random time, and then records the given node as the old leader, with its term and its followers.
 func (f *failover) settleOn(leader *node) {
 	time.Sleep(time.Duration(f.random.Int64N(int64(time.Second))))
 	f.old = leader
@@ -99,7 +99,7 @@ func (f *failover) awaitSuccessor() (*node, time.Duration) {
 	return nil, 0
 }
 
-// electionTime is the longest time from a pre-vote that can succeed to the end of the election.
+// electionTime is the longest time that an election may take, counted from a pre-vote that can succeed.
 func (f *failover) electionTime() time.Duration { return 10*time.Millisecond + 14*f.latency }
 
 // earlyLimit is the longest time from the leader's crash to the end of an early election.
@@ -115,7 +115,7 @@ func (f *failover) mustWinFirstElection(winner *node) {
 	}
 }
 
-// mustNotAskBefore fails the test if the named follower requested a pre-vote earlier than since plus wait.
+// mustNotAskBefore fails the test if the named follower requested a pre-vote before since.Add(wait).
 func (f *failover) mustNotAskBefore(name string, since time.Time, wait time.Duration) {
 	f.t.Helper()
 	if at := f.firstPreVote(name); !at.IsZero() && at.Sub(since) < wait {
@@ -188,7 +188,7 @@ func TestPartitionedLeaderDoesNotTriggerEarlyElection(t *testing.T) {
 	})
 }
 
-// If only one follower's connections to the leader are refused, the other follower denies its pre-vote, and the term does not
+// If only one follower finds its connections to the leader refused, the other follower denies the pre-vote, and the term does not
 // change.
 func TestEarlyElectionNeedsMajority(t *testing.T) {
 	forSeeds(t, 4, 3, nil, func(t *testing.T, f *failover) {
@@ -232,8 +232,8 @@ func TestFirewalledLeaderCausesAtMostOneLeaderChange(t *testing.T) {
 	})
 }
 
-// A leader that is unaware of being deposed by an early election must not serve stale reads. n1 has a long lease, to simulate a
-// leader that notices its lease's expiry late.
+// An early election may depose a leader without its knowledge. That leader must not serve stale reads. n1 has a long lease, to
+// simulate a leader that notices its lease's expiry late.
 func TestEarlyElectionAllowsNoStaleRead(t *testing.T) {
 	longLease := func(name string, c *Config) {
 		if name == "n1" {

@@ -31,7 +31,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 					}
 				})
 
-				// n4 joins as a replica (the argument true), for which it needs no key.
+				// The argument true makes n4 join as a replica, which needs no key.
 				f.makeLeader("n1")
 				n4, peer, follower := f.add("n4", true), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, f.server("n2").node()
 				n4.start()

@@ -28,7 +28,7 @@ type server struct {
 	mu      sync.Mutex
 	dir     string // holds the Raft log, and the state too if fs is nil
 	fs      vfs.FS // holds the state; nil means the real disk
-	up      bool   // true from start to halt
+	up      bool   // true between s.start and s.halt
 	now     *node  // the running node, or nil
 	last    error  // why the last node exited or failed to open
 	stop    context.CancelCauseFunc
@@ -36,7 +36,7 @@ type server struct {
 	waiting string // the last reason for waiting that the node reported during startup
 }
 
-// start runs a node in the background until halt or crash is called. It does nothing if a node is already running.
+// start runs a node in the background until s.halt or s.crash is called. It does nothing if a node is already running.
 func (s *server) start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,7 +117,7 @@ func (s *server) config(dir string) Config {
 		},
 	}
 
-	// Most tests bootstrap a new cluster, so the founders need not wait for greetings from existing members.
+	// Most tests bootstrap a new cluster, so the founders need not wait for a hello from an existing cluster.
 	cfg.FoundingWait = 1 // one nanosecond; 0 would mean the default
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
@@ -220,7 +220,7 @@ type powerFailure struct{ unsynced vfs.CrashCloneCfg }
 
 func (powerFailure) Error() string { return "loses its power" }
 
-// errPower is the error with which crash ends a node.
+// errPower is the error with which server.crash ends a node.
 var errPower = errors.New("the test took its power")
 
 // afterPowerFailure returns copies of the disks as a power failure at this moment would leave them. n keeps using the originals.

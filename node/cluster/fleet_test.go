@@ -31,7 +31,7 @@ type fleet struct {
 	servers  []*server
 	log      fleetLog
 
-	// reopens reports whether a server should open a new node after its node has exited with the given error.
+	// The function "reopens" reports whether a server should open a new node after its node has exited with the given error.
 	reopens func(s *server, why error) bool
 }
 
@@ -119,7 +119,7 @@ func (f *fleet) server(name string) *server {
 	return f.servers[i]
 }
 
-// leader waits for a node that leads and may propose, and returns it. It ignores the nodes named in except.
+// leader waits for a node that leads and may propose, and returns it. It ignores the named nodes.
 func (f *fleet) leader(except ...string) *node {
 	f.t.Helper()
 	var leader *node
@@ -165,7 +165,7 @@ func (f *fleet) waitSettled() *node {
 	return leader
 }
 
-// followers returns the names of the running nodes other than leader.
+// followers returns the names of all running nodes except the given leader.
 func (f *fleet) followers(leader *node) (names []string) {
 	for _, s := range f.servers {
 		if s.node() != nil && s.name != leader.cfg.Name {
@@ -194,8 +194,8 @@ func (f *fleet) prepare() {
 	})
 }
 
-// write submits op through node name until it is accepted. It retries while the registry is unavailable. Any
-// other error fails the test.
+// write submits op through the named node until it is accepted. It retries while the registry is unavailable. Any other error
+// fails the test.
 func (f *fleet) write(name string, op *registry.Operation) {
 	f.t.Helper()
 	var last error
@@ -219,7 +219,7 @@ func (f *fleet) write(name string, op *registry.Operation) {
 	})
 }
 
-// createPassports creates count passports through node name.
+// createPassports creates the given number of passports through the named node.
 func (f *fleet) createPassports(name string, count int) []*passport {
 	f.t.Helper()
 	made := make([]*passport, count)
@@ -332,7 +332,7 @@ func (n *node) mustRemove(t testing.TB, name string) {
 	})
 }
 
-// tryWrite submits op once through node name, and waits at most d.
+// tryWrite submits op once through the named node, and waits at most d.
 func (f *fleet) tryWrite(name string, op *registry.Operation, d time.Duration) error {
 	n := f.server(name).node()
 	if n == nil {
@@ -408,7 +408,7 @@ func (s *operatorMessages) add(what string) {
 	s.all = append(s.all, what)
 }
 
-// count returns the number of messages that contain all parts.
+// count returns the number of messages that contain all the given substrings.
 func (s *operatorMessages) count(parts ...string) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

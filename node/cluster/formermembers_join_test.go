@@ -64,8 +64,8 @@ func TestNewNodeIgnoresMembersFromBeforeRecovery(t *testing.T) {
 			f.mustHavePassports("n2", p, q)
 		}
 
-		// Make n2 the leader. It must pass the recovery record to each node that it admits, so that they drop messages from
-		// former members too: first n3, and then n1 when it returns with an empty disk.
+		// Make n2 the leader. It then admits n3, and later n1, which returns with an empty disk. n2 must pass the recovery record
+		// to both, so that they too drop messages from former members.
 		testkit.Eventually(t, "n2 leads", func() bool {
 			_ = n1.node().TransferLeadership(timeoutContext(t), "n2")
 			return n2.node().leadership.Leading() != nil
@@ -99,8 +99,8 @@ func TestNewNodeIgnoresMembersFromBeforeRecovery(t *testing.T) {
 
 // A node that joins a recovered registry first receives entries from before the recovery. The configuration in those entries
 // lists former members, some of which still run with their old data. The new node must not treat them as members. It must,
-// however, accept a leader elected since the recovery, even a former member, because that leader may have rejoined after the new
-// node did.
+// however, accept any leader that was elected since the recovery. That includes a former member, which may have rejoined after
+// the new node joined.
 func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

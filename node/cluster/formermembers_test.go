@@ -139,8 +139,8 @@ func TestRecoverIsAllowedOnlyWhenQuorumIsLost(t *testing.T) {
 // A leader with a different history tries to overwrite entries that a node has already applied. The state cannot undo them, so
 // the node must stop instead of serving data that no other node has.
 //
-// guardOff disables the check in the Raft log, and expects n1 to keep running with its diverged data. In both runs, n1 accepts
-// the former members' messages, so that they reach its Raft log.
+// With guardOff, the test disables the check in the Raft log, and expects n1 to keep running with its diverged data. In both
+// runs, n1 accepts the former members' messages, so that they reach its Raft log.
 func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		disabledGuards := []func(*wiring){acceptFormerMembers}
@@ -208,7 +208,7 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 			f.mustHavePassports(name, p)
 		}
 
-		f.makeLeader("n3") // n1 accepts its messages again
+		f.makeLeader("n3") // n1 accepts n3's messages again
 		_, op := newPassport()
 		f.write("n1", op)
 		f.mustAgree()
@@ -237,9 +237,9 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 		r := &startup.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
 		filter := n.newFormerMembers(r)
 
-		// A request is accepted if it proves that the sender's Raft log contains the recovery entry ("the entry" below). prev and
-		// term identify the entry that precedes the request's entries. retryAt is an earlier index at which the sender should
-		// retry, because a match there would still be proof.
+		// A request is accepted if it proves that the sender's Raft log contains the recovery entry ("the entry" below). The
+		// fields "prev" and "term" identify the entry that precedes the request's entries. retryAt is an earlier index at which
+		// the sender should retry, because a match at that index would be sufficient proof.
 		for _, tt := range []struct {
 			name        string
 			prev, term  uint64
@@ -324,7 +324,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 	})
 }
 
-// fakeProbeLinks is a fake peerrpc.Links that replies to every probe with hello.
+// fakeProbeLinks is a fake peerrpc.Links that replies to every probe with its hello field.
 type fakeProbeLinks struct {
 	peerrpc.Links
 	hello startup.HelloReply
@@ -358,8 +358,8 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 	})
 }
 
-// n2 is wiped and joins a recovered node, while the former members still treat n2 as one of them. If their entries reach n2
-// first, it must reject them, because it could not undo them later.
+// n2 is wiped and joins a recovered node, while the former members still treat n2 as a member. If their entries reach n2 first,
+// n2 must reject the entries, because it could not undo them later.
 func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var asked atomic.Int64

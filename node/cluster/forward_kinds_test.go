@@ -17,8 +17,8 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		follower := f.server(f.followers(leader)[0]).node()
 
-		// Sign the writes: a provider, its accreditation, a passport with a strand there, and the acceptance of that
-		// strand.
+		// Sign four writes: a provider's creation, its accreditation, a passport with a strand at that provider, and the
+		// acceptance of that strand.
 		signingKey := testkit.Key()
 		provider, org := newProvider(t, signingKey)
 		strand, err := registry.NewDisclosure(registry.Strand{ID: "flights", Provider: provider.id, Path: "s/flights", Visibility: registry.Public,

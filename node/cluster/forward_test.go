@@ -92,8 +92,8 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 	})
 }
 
-// A create whose signature is wrong can never be accepted. Every node refuses it by itself, so forged
-// operations do not load the leader.
+// A create operation with a wrong signature can never be accepted. Every node refuses it locally, so forged operations do not
+// load the leader.
 func TestForgedCreateIsNotForwarded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
@@ -149,8 +149,8 @@ func TestFailedForwardIncrementsErrorCounter(t *testing.T) {
 	})
 }
 
-// A forward whose connection was closed, as happens when the leader shuts down, must be distinguishable from one that timed out.
-// In both cases the outcome is unknown, because the leader may have applied the write.
+// A forwarded write may fail because its connection was closed, as when the leader shuts down, or because it timed out. The
+// errors must differ. In both cases the outcome is unknown, because the leader may have applied the write.
 func TestForwardErrorDistinguishesDisconnectFromTimeout(t *testing.T) {
 	for fault, wantHangUp := range map[error]bool{
 		io.EOF:                   true,

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// waitsBeforeFounding returns a configuration hook. If wait is true, nodes wait for greetings from existing members before they
-// bootstrap a cluster, as in production.
+// waitsBeforeFounding returns a configuration hook. If its argument is true, nodes wait for a hello from an existing cluster
+// before they bootstrap a new one, as in production.
 func waitsBeforeFounding(wait bool) func(string, *Config) {
 	return func(_ string, c *Config) {
 		if wait {
@@ -26,7 +26,7 @@ func waitsBeforeFounding(wait bool) func(string, *Config) {
 
 // n1 bootstraps a registry alone, and other nodes join. Then n1's disk is replaced, and its settings list no other node. It must
 // not bootstrap a second registry, in which it would serve reads, acknowledge writes and vote. With guardOff, n1 does not wait
-// for a greeting from existing members, and the test expects the second registry.
+// for a hello from the existing cluster, and the test expects the second registry.
 func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))
@@ -56,7 +56,7 @@ func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	})
 }
 
-// A wiped founder restarts while all other members are down, so it receives no greeting. Only Config.Founded keeps it from
+// A wiped founder restarts while all other members are down, so it receives no hello. Only Config.Founded keeps it from
 // bootstrapping a second registry.
 func TestMarkerFilePreventsSecondBootstrap(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
@@ -84,9 +84,9 @@ func TestMarkerFilePreventsSecondBootstrap(t *testing.T) {
 	})
 }
 
-// replacedFounders starts a registry in which n4 and n5 have replaced the founders n2 and n3, and returns its passports.
-// wipeFounders restarts all three founders with empty disks. After that, only n4 and n5 have the registry's data, and neither
-// appears in any node's settings.
+// replacedFounders starts a registry in which n4 and n5 have replaced the founders n2 and n3, and returns its passports. The
+// returned wipeFounders function restarts all three founders with empty disks. After that, only n4 and n5 have the registry's
+// data, and neither appears in any node's settings.
 func replacedFounders(t *testing.T, network *memNet, change func(name string, c *Config)) (f *fleet, passports []*passport, wipeFounders func()) {
 	t.Helper()
 	f = startClusterOn(t, 3, network, inMemory, change)
@@ -114,7 +114,7 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 	}
 }
 
-// delayGreetings partitions the founders from the other nodes for one second. A founder waits longer than that for a greeting.
+// delayGreetings partitions the founders from the other nodes for one second. A founder waits longer than that for a hello.
 func (f *fleet) delayGreetings() {
 	founder := func(name string) bool {
 		return slices.ContainsFunc(f.founders, func(p peerrpc.Peer) bool { return p.Name == name })
@@ -123,8 +123,8 @@ func (f *fleet) delayGreetings() {
 	time.AfterFunc(time.Second, func() { f.net.setAdmits(nil) })
 }
 
-// startsRaftSoon reports whether the named node starts Raft within four seconds. For a node that the existing registry cannot
-// have admitted, this means that it has bootstrapped a new one.
+// startsRaftSoon reports whether the named node starts Raft within four seconds. If the existing registry cannot have admitted
+// the node, a true result means that the node has bootstrapped a new registry.
 func (f *fleet) startsRaftSoon(name string) bool {
 	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickInterval) {
 		if f.server(name).node() != nil {

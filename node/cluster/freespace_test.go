@@ -65,8 +65,8 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 	})
 }
 
-// As free space falls further below the reserve (MinFree), the leader rejects creates first, then status statements, and stops
-// sealing last.
+// As free space falls further below the reserve (MinFree), the leader first rejects create operations, then status statements,
+// and finally stops sealing.
 func TestLeaderRejectsCreatesFirstAsDiskFills(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
@@ -93,11 +93,11 @@ func TestLeaderRejectsCreatesFirstAsDiskFills(t *testing.T) {
 			f.write("n1", founding)
 			_, newcomer := newPassport()
 
-			setFree(199)                // syncs with the disk measurements, which are a second apart
+			setFree(199)                // aligns the test with the disk measurements, one a second
 			time.Sleep(time.Second / 2) // virtual time: the recovery window is a second too
 			holder, recovery := f.stolenPassport()
 
-			// Below the reserve, a create is refused, but a recovery and a status are still accepted.
+			// Below the reserve, a create operation is refused, but a recovery and a status statement are still accepted.
 			setFree(60)
 			expect("a recovery", recovery, nil)
 			expect("a create", newcomer, registry.Unavailable)
@@ -116,7 +116,7 @@ func TestLeaderRejectsCreatesFirstAsDiskFills(t *testing.T) {
 				t.Error("seals continue below a quarter of the reserve")
 			}
 
-			// Once space is freed, the create succeeds.
+			// Once space is freed, the create operation succeeds.
 			setFree(200)
 			f.write("n1", newcomer)
 		})

@@ -12,9 +12,9 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// A leader is cut off with entries that no other node has. The new leader is slow to write its first entry. Meanwhile it prepares
-// an AppendEntries request for the deposed leader, without that entry. The request is sent later, with a commit index that covers
-// the entry. The deposed leader must not conclude from that index that its own entries are committed.
+// A leader is cut off with entries that no other node has. The new leader is slow to write its first entry, and meanwhile
+// prepares an AppendEntries request for the deposed leader. The request lacks that first entry, but is sent later, with a commit
+// index that covers the entry. The deposed leader must not conclude from that index that its own entries are committed.
 func TestDeposedLeaderDoesNotCommitUnreplicatedEntries(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		if overwriteUncommittedTail(t, guardOff) != guardOff {
@@ -30,7 +30,7 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 	network := newNet()
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		longTimeouts(name, c)
-		if name == "n1" { // leads for long enough to write several entries alone
+		if name == "n1" { // n1 must stay leader long enough to write several entries alone
 			c.ElectionTimeout = 3 * time.Second
 			c.LeaseTimeout = 3 * time.Second
 		}
@@ -42,7 +42,7 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 	f.waitAllUp()
 	f.createPassports("n1", 3)
 	deposed := f.makeLeader("n1")
-	f.mustSeal() // a follower blocked while appending a seal could not vote
+	f.mustSeal() // a follower blocked in the append of a seal could not vote
 
 	// Cut n1 off, block the others' logs, and let n1 append entries that only it has.
 	f.waitSettled()
@@ -67,7 +67,7 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 		t.Fatalf("precondition not met: n1's log ends at %d, before at %d", deposed.raft.LastIndex(), before)
 	}
 
-	// Either of the others may win the election. From here on, next is the winner.
+	// Either of the others may win the election. From here on, the variable "next" is the winner.
 	testkit.Eventually(t, "another leads", func() bool {
 		if other.raft.State() == raft.Leader {
 			next, other = other, next
@@ -78,8 +78,8 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 
 	releaseOther()
 	first := next.raft.LastIndex()
-	// The leader retries n1 with a growing backoff. It prepares each request before the backoff, but sets the request's commit
-	// index afterwards. One such backoff begins about 3.5 s after the election, and ends at about 5.5 s.
+	// The leader retries its requests to n1 with a growing backoff. It prepares each request before the backoff, but sets the
+	// request's commit index afterwards. One such backoff begins about 3.5 s after the election, and ends at about 5.5 s.
 	time.Sleep(4500 * time.Millisecond)
 	releaseNext()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })

@@ -152,7 +152,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 			follower.disk.full.Store(false)
 			network.clearFaults()
 
-			// Without the guard, the test has succeeded as soon as replication is stuck.
+			// Without the guard, the test passes as soon as replication is stuck.
 			last := leader.raft.LastIndex()
 			replicated := func() bool { return follower.raft.LastIndex() >= last || deposed() }
 			for began := time.Now(); guardOff && !replicated(); time.Sleep(time.Millisecond) {
@@ -230,7 +230,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 		// Transfer leadership to n1. With the guard on, n1 hands it over again because of its clock.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
-				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // else n1 refuses
+				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // or n1 refuses
 				_ = leader.handover.TransferTo("n1")
 			}
 			time.Sleep(time.Second)

@@ -20,9 +20,9 @@ import (
 // elected. The new leader has acknowledged an update of p that n1 lacks. Raft messages to n1 are held back, while other RPCs
 // between nodes pass.
 //
-// In production this happens when the leader's process or machine is paused and then resumes, before it notices that its lease
-// has expired. Here n1 has a long lease instead. beforeElection is called once Raft messages to n1 are held back, but before
-// another node is elected. change modifies n1's configuration, usually to disable a guard.
+// In production, a leader is in this state when its process or machine resumes from a pause, until it notices that its lease has
+// expired. Here n1 has a long lease instead. beforeElection is called once Raft messages to n1 are held back, but before another
+// node is elected. The "change" callback modifies n1's configuration, usually to disable a guard.
 func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	return startDeposedLeaderWith(t, func(name string, c *Config) {
@@ -32,7 +32,7 @@ func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(
 	}, beforeElection)
 }
 
-// startDeposedLeaderWith is like startDeposedLeader, but change is called for every node.
+// startDeposedLeaderWith is like startDeposedLeader, but calls the "change" callback for every node.
 func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeElection func(*fleet, *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	network := newNet()
@@ -69,7 +69,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	return f, n1, p
 }
 
-// pauseFollow pauses the loop that updates the node's freshness, until resume is called or the test ends.
+// pauseFollow pauses the loop that updates the node's freshness, until the returned function is called or the test ends.
 func (n *node) pauseFollow(t *testing.T) (resume func()) {
 	_ = n.freshness.mu.Acquire(context.Background(), 1)
 	resume = sync.OnceFunc(func() { n.freshness.mu.Release(1) })
@@ -206,7 +206,7 @@ func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 	})
 }
 
-// pauseRaft stops the main loop of a leader's Raft in the middle of a log write, until resume is called.
+// pauseRaft stops the main loop of a leader's Raft in the middle of a log write, until the returned function is called.
 func (n *node) pauseRaft(t *testing.T) (resume func()) {
 	t.Helper()
 	resume = n.blockAppends(t)

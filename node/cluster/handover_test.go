@@ -51,8 +51,8 @@ func TestLeadershipTransferToStoppedNodeIsRejected(t *testing.T) {
 	})
 }
 
-// A transfer to a node that cannot store entries is refused, also when it is repeated, and the leader keeps accepting
-// writes. Inside Raft, the second transfer would hang and make the leader exit.
+// A transfer to a node that cannot store entries is refused, even when it is repeated, and the leader keeps accepting writes. If
+// the second transfer reached Raft, it would hang and make the leader exit.
 func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -86,7 +86,7 @@ func TestStartupRejectsAnotherNodesDataDir(t *testing.T) {
 }
 
 // A node whose machine was rolled back to an older image must be readmitted before it votes. Otherwise it would vote as if it had
-// never acknowledged the later entries. Its peers detect the rollback because they record its progress.
+// never acknowledged the entries that it lost. Its peers detect the rollback because they record its progress.
 func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -116,8 +116,8 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	})
 }
 
-// Two rolled-back nodes of three do not elect a leader. That leader would overwrite entries that the third node has
-// acknowledged together with them.
+// If two of three nodes are rolled back, they must not elect a leader. That leader would overwrite entries that all three nodes
+// have acknowledged.
 func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -173,7 +173,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 	})
 }
 
-// mustKnowProgressOf waits until the node called name has recorded the current high-water mark of the node called other.
+// mustKnowProgressOf waits until the first named node has recorded the current high-water mark of the second.
 func (f *fleet) mustKnowProgressOf(name, other string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {

@@ -32,7 +32,7 @@ func (f *fleet) cutLogs() {
 	}
 }
 
-// triggerReader calls do once, after r.at bytes have been read.
+// triggerReader calls r.do once, after r.at bytes have been read.
 type triggerReader struct {
 	io.Reader
 	at, read int
@@ -74,7 +74,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		// first injects a fault partway through the first snapshot stream.
+		// The function "first" injects a fault partway through the first snapshot stream.
 		first func(f *fleet, from string, r *triggerReader) error
 		disk  func(string) vfs.FS
 	}{
@@ -149,7 +149,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			}
 
 			// Until the receiving node exits to reopen its state, Raft may request entries that only the installed snapshot
-			// covers. The node must not treat them as lost.
+			// covers. The node must not treat those entries as lost.
 			if held, _ := (storageHooks{receiver.Load().Cluster}).HeldByState(); held < installed {
 				t.Errorf("after the install, HeldByState = %d, want at least %d", held, installed)
 			}
@@ -256,9 +256,9 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 	})
 }
 
-// A deposed leader has truncated its Raft log up to its applied index. Only two uncommitted entries of its own follow, which the
-// new leader must overwrite. Sending a snapshot would not help, because both states end at the same index. The third node is
-// down, so nothing commits until the deposed leader has caught up.
+// A deposed leader has truncated its Raft log up to its applied index. The log then holds only two uncommitted entries, which the
+// new leader must overwrite. Sending a snapshot would not help, because both nodes' states end at the same index. The third node
+// is down, so nothing commits until the deposed leader has caught up.
 func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
@@ -283,7 +283,7 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 			n1.raft.Apply(nil, 0)
 		}
 
-		// Either of the others may win the election. From here on, next is the winner.
+		// Either of the others may win the election. From here on, the variable "next" is the winner.
 		testkit.Eventually(t, "another leads", func() bool {
 			if other.raft.State() == raft.Leader {
 				next, other = other, next
@@ -328,9 +328,9 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 }
 
 // A new leader's first AppendEntries request is empty. Its PrevLogEntry is the end of the leader's Raft log, which may be the
-// receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. So the filter compares it with the
-// state instead, and on a match sets PrevLogEntry to 0, which disables Raft's own check. The filter also lowers the commit index
-// to that entry.
+// receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. So the filter compares
+// PrevLogEntry with the state's last applied entry instead. On a match it sets PrevLogEntry to 0, which disables Raft's own
+// check. Match or not, it caps the request's commit index at the original PrevLogEntry.
 func TestAppendEntriesIsMatchedAgainstLastAppliedEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter

@@ -17,7 +17,7 @@ import (
 )
 
 // After a restore is killed at any stage, its directory is recognised as incomplete and the restore can be repeated. Otherwise a
-// node could bootstrap a new registry there, or the directory would be unusable for both a start and a restore.
+// node could bootstrap a new registry in that directory, or neither a start nor a restore could use it.
 func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)

@@ -39,9 +39,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child runs a node that writes until it is killed. It flushes, truncates the Raft log, erases records and runs erasure scrubs as
-// often as it can, so that a kill may interrupt any of these. It prints "have ID HEAD INDEX" for each acknowledged write, and
-// "gone ID - INDEX" for each acknowledged erasure.
+// child runs a node that writes until it is killed. The node flushes, truncates the Raft log, erases records and runs erasure
+// scrubs as often as it can, so that a kill may interrupt any of these. It prints "have ID HEAD INDEX" for each acknowledged
+// write, and "gone ID - INDEX" for each acknowledged erasure.
 func child(dir string) error {
 	n, err := open(context.Background(), dir, func(c *Config) {
 		onRealDisk(c)
@@ -67,7 +67,7 @@ func child(dir string) error {
 	return <-errs
 }
 
-// writeBurstsForEver submits so many creates at once that their batch is split into several Raft entries.
+// writeBurstsForEver submits so many create operations at once that their batch is split into several Raft entries.
 func (n *node) writeBurstsForEver() error {
 	for {
 		ops := make([]*registry.Operation, 3*minSplitBatch)

@@ -42,7 +42,7 @@ func onRealDisk(c *Config) { c.OpenLog, c.Disk = nil, health.LocalDisk{} }
 
 // logDisk injects disk faults into a Raft log.
 type logDisk struct {
-	hangs   gate                   // when shut, appends block just before they return
+	hangs   gate                   // while this gate is shut, appends block just before they return
 	ending  atomic.Int64           // number of appends blocked at the gate "hangs"
 	full    atomic.Bool            // makes appends fail with ENOSPC
 	deleted atomic.Pointer[func()] // called after entries were deleted; may be nil
@@ -96,13 +96,13 @@ func (f *diskFile) FreeBytes() int64 {
 	return 0
 }
 
-// blockAppends makes appends to n's Raft log hang until release is called or the test ends. The node still responds to
-// heartbeats, but entries that need it for a quorum are not committed.
+// blockAppends makes appends to n's Raft log hang until the returned function is called or the test ends. The node still responds
+// to heartbeats, but entries that need this node for a quorum are not committed.
 func (n *node) blockAppends(t testing.TB) (release func()) {
 	return n.disk.hangs.shut(t)
 }
 
-// blockLog simulates a hung disk by blocking all access to n's Raft log, until release is called or the test ends.
+// blockLog simulates a hung disk by blocking all access to n's Raft log, until the returned function is called or the test ends.
 func (n *node) blockLog(t testing.TB) (release func()) {
 	seized := make(chan struct{})
 	free := make(chan struct{})

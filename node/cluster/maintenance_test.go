@@ -60,8 +60,8 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 	})
 }
 
-// While a snapshot is being sent, and until the receiver fetches the entries that follow it, the Raft log keeps those entries
-// even if it exceeds LogBytes. A larger limit, LogLimitFactorDuringSnapshot times LogBytes, still applies.
+// The Raft log keeps the entries that follow a snapshot until the snapshot's receiver has fetched them, even if the log exceeds
+// LogBytes. A larger limit, LogLimitFactorDuringSnapshot times LogBytes, still applies.
 func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10

@@ -41,7 +41,8 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 			f.mustHavePassports(s.name, all...)
 		}
 
-		// n4 is a voter by now. r1 joined earlier, so a wrong promotion of r1 would already show.
+		// n4 is a voter by now. r1 joined before n4, so if r1 were going to be promoted wrongly, that would have happened
+		// already.
 		testkit.Eventually(t, "all know", func() bool { return len(follower.members().Servers) == 5 })
 		if v := follower.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
 			t.Errorf("voters: got %v, want n1 to n4", v)
@@ -84,7 +85,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		f.waitSettled()
 		leader := f.makeLeader("n1")
 		sent := s.node().follower.ownReport()
-		sent.Replica = true // as reported by earlier releases, which started with such settings
+		sent.Replica = true // earlier releases started with such settings, and reported this
 		leader.reports.Put("n2", report.ReceivedReport{Report: sent, At: time.Now()})
 		o := leader.localOverview()
 		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 ||
@@ -126,8 +127,8 @@ func TestJoinUpdatesMemberAddress(t *testing.T) {
 	})
 }
 
-// Nodes always reach a founder at the address in their settings. A join that gives a founder a new address is therefore rejected,
-// because it would report success without any effect.
+// Nodes always reach a founder at the address in their own settings. A join that gives a founder a new address would have no
+// effect, so it is rejected.
 func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -18,9 +18,9 @@ import (
 // disable guards that rely on those messages.
 type faultyNet struct {
 	peerrpc.Network
-	// call replaces Links.Call. own is the node's own handler for calls.
+	// The "call" function replaces Links.Call. Its argument "own" is the node's own RPC handler.
 	call func(ctx context.Context, links peerrpc.Links, own peerrpc.Handler, name, method string, request []byte) ([]byte, error)
-	// request rewrites incoming requests. It may be nil.
+	// The "request" function rewrites incoming requests. It may be nil.
 	request func(method string, request []byte) []byte
 }
 
@@ -90,7 +90,7 @@ func confirmedByRaft(c *Config) {
 }
 
 // confirmedEarly reuses a voter's confirmation for callers that arrived while the request was in flight, which is unsafe. It
-// takes effect once the test stores the querying node in reader.
+// takes effect once the test stores the querying node in the given pointer.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // voter name → response to reuse for the next query
 	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler,
@@ -110,8 +110,8 @@ func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	return func(c *Config) { c.Net = faultyNet{Network: c.Net, call: call} }
 }
 
-// skipAdmission lets a node without data start as a voter as soon as any other node has data, without being admitted by the
-// leader.
+// skipAdmission lets a node without data skip the leader's admission. The node starts as a voter as soon as any other node has
+// data.
 func skipAdmission(c *Config) {
 	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler,
 		name, method string, request []byte) ([]byte, error) {

@@ -80,7 +80,7 @@ func newNet() *memNet {
 	return n
 }
 
-// change applies do to the links from one node to another. "*" matches every node that has ever been up.
+// change applies the callback to the links from one node to another. "*" matches every node that has ever been up.
 func (n *memNet) change(from, to string, do func(*link)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -140,8 +140,8 @@ func (n *memNet) setAdmits(admits func(at, from string) bool) {
 	n.admits = admits
 }
 
-// refuse breaks a node's connections, and makes that node and all others reject each other until setAdmits(nil). Unlike isolate,
-// it leaves no messages buffered in transit. It also clears all link faults.
+// refuse breaks a node's connections, and makes that node and all others reject each other until setAdmits(nil). Unlike
+// n.isolate, it leaves no messages buffered in transit. It also clears all link faults.
 func (n *memNet) refuse(name string) {
 	n.setAdmits(func(at, from string) bool { return at != name && from != name })
 	n.mu.Lock()
@@ -180,8 +180,8 @@ func (n *memNet) delay(from, to string, d time.Duration) {
 	n.change(from, to, func(l *link) { l.delay = d })
 }
 
-// holdRaft holds back Raft's requests and responses from one node to another until clearFaults. releaseAnswers releases only the
-// responses.
+// holdRaft holds back Raft's requests and responses from one node to another, until clearFaults is called. releaseAnswers
+// releases only the responses.
 func (n *memNet) holdRaft(from, to string) {
 	n.change(from, to, func(l *link) { l.holdRequests, l.holdAnswers = true, true })
 }
@@ -212,7 +212,7 @@ func (p *pipe) blocked() bool {
 	return p.from != p.to && (l.cut || held)
 }
 
-// of returns the named node's view of the network. Other nodes reach that node at address.
+// The method "of" returns the named node's view of the network. Other nodes reach that node at the given address.
 func (n *memNet) of(name, address string) peerrpc.Network { return &memPort{n, name, address} }
 
 type memPort struct {
@@ -310,7 +310,7 @@ func (l *memLinks) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return raft.ServerAddress(id), nil
 }
 
-// reach returns the named node if it is up at the address that this node has for it. The caller holds mu.
+// reach returns the named node, if it is up and listens at the address that this node would dial. The caller holds mu.
 func (l *memLinks) reach(name string) (*memLinks, error) {
 	address, ok := l.addressOf(name)
 	other := l.net.nodes[name]

@@ -28,7 +28,7 @@ type node struct {
 	dir  string
 	disk *logDisk
 
-	users  *semaphore.Weighted // use acquires one unit, and closeState acquires all
+	users  *semaphore.Weighted // n.use acquires one unit, and n.closeState acquires all
 	closed bool                // the state is closed
 }
 
@@ -38,7 +38,8 @@ func newNode(c *Cluster, st *state.Store, dir string, disk *logDisk) *node {
 	return &node{Cluster: c, st: st, dir: dir, disk: disk, users: semaphore.NewWeighted(maxUsers)}
 }
 
-// use runs the given function while keeping the state open. If the state is already closed, use returns false without running it.
+// use runs the given function while keeping the state open. If the state is already closed, it returns false without running the
+// function.
 func (n *node) use(do func()) bool {
 	_ = n.users.Acquire(context.Background(), 1)
 	defer n.users.Release(1)
@@ -54,7 +55,7 @@ func (n *node) leader() string { return n.raft.LeaderName() }
 // members returns n's latest Raft configuration.
 func (n *node) members() raft.Configuration { return n.raft.Members() }
 
-// cutLog flushes the state, and truncates the Raft log to its last keep entries.
+// cutLog flushes the state, and truncates the Raft log so that only the given number of entries remain.
 func (n *node) cutLog(keep uint64) error {
 	_ = n.compactor.CompactionLock.Acquire(context.Background(), 1)
 	defer n.compactor.CompactionLock.Release(1)

@@ -29,7 +29,8 @@ func withoutPage(h http.Handler) http.HandlerFunc {
 	}
 }
 
-// growLogPast writes until the registry's log is longer than size, and waits until the node has tried to publish the new entries.
+// growLogPast writes until the registry's log is longer than the given size, and waits until the node has tried to publish the
+// new entries.
 func (n *node) growLogPast(t *testing.T, size int64) {
 	t.Helper()
 	for range 3 { // a new seal implies that the node tried to publish the previous one
@@ -51,7 +52,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 			dir := t.TempDir()
 			old := t.TempDir()
 
-			// Publish a checkpoint, and copy the node's files to old.
+			// Publish a checkpoint, and copy the node's files to the directory "old".
 			n := start(t, dir, ws.configure)
 			ws.publishesWithQuorum(t, n)
 			page := n.st.Log().Published().Note
@@ -183,8 +184,8 @@ func TestWitnessObjectionPreventsSigningUntilOverruled(t *testing.T) {
 	})
 }
 
-// An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness, here in the second
-// iteration, stops publishing again.
+// An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness stops publishing
+// again. The loop's second iteration tests that.
 func TestOverrulingExpiresWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
@@ -261,7 +262,8 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 			}
 		})
 
-		// Make the witness report a log size at which the new history has a seal, as the lost history might also have had.
+		// Make the witness report a log size at which the new history has a seal. The lost history could have had a seal at the
+		// same size.
 		var size int64
 		for size <= lostSize {
 			f.createPassports(f.leader().cfg.Name, 1)
@@ -300,7 +302,7 @@ func (f *fleet) waitForVote(name string) {
 }
 
 // The witness cosigns a checkpoint that n1 has signed, but the response is lost, so no other node knows of the checkpoint. Later
-// leaders must not mistake it for evidence of a rollback, whatever happens to n1.
+// leaders must not mistake that checkpoint for evidence of a rollback, whatever happens to n1.
 func TestUnpublishedCheckpointIsNotMistakenForRollback(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// When splitBatch divides a batch into several Raft entries, the pages that Bolt allocates for them must total at most 1.25 times
-// the size of the commands.
+// When splitBatch divides a batch into several Raft entries, Bolt may allocate at most 1.25 times the size of the commands to
+// store them.
 func TestSplitBatchHasLowWriteAmplification(t *testing.T) {
 	const (
 		batches      = 20

@@ -40,7 +40,8 @@ func (m *keyModule) configure(_ string, c *Config) {
 	c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: m, GuardPath: filepath.Join(c.Dir, "signed")}
 }
 
-// mustPublish waits until all running nodes have published the same checkpoint, and it covers the registry's whole log.
+// mustPublish waits until all running nodes have published the same checkpoint, and that checkpoint covers the registry's whole
+// log.
 func (f *fleet) mustPublish() (p *state.Publication) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes have published the journal", func() bool {
@@ -54,8 +55,8 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 	return p
 }
 
-// The origin is the name of the log in its checkpoints. A new leader keeps it. A restored registry may have lost entries, so
-// it must sign under a new origin: the old one with a suffix.
+// The origin is the name of the log in its checkpoints. A new leader keeps the origin. A restored registry may have lost entries,
+// so it must sign under a new origin: the old one with a suffix.
 func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := &keyModule{Signer: testkit.Key()}
@@ -112,7 +113,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 			t.Errorf("the published size is %d, want more than %d", p.Size, position)
 		}
 
-		// After a restart with a wrong key, the node also accepts writes, but signs nothing.
+		// After a restart with a wrong key, the node still accepts writes, but signs nothing.
 		other := &keyModule{Signer: testkit.Key()}
 		n = n.restart(t, func(c *Config) {
 			other.configure("", c)
@@ -145,8 +146,8 @@ func (m bitFlipFSM) ApplyBatch(logs []*raft.Log) []any {
 	return m.BatchingFSM.ApplyBatch(logs)
 }
 
-// A wrong root hash is never signed. A leader with a wrong root exits when it compares the root with its followers. A follower
-// with a wrong root exits when it receives the leader's checkpoint.
+// A wrong root hash is never signed. A leader with a wrong root exits when it compares its root with its followers' roots. A
+// follower with a wrong root exits when it receives the leader's checkpoint.
 func TestNodeWithWrongRootHashExits(t *testing.T) {
 	t.Parallel()
 	for _, leader := range []string{"n1", "n2"} {
@@ -177,7 +178,7 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 	}
 }
 
-// n3, the only node without a checkpoint key, must warn about it while it is still a follower.
+// n3 is the only node without a checkpoint key. It must warn about the missing key while it is still a follower.
 func TestFollowerWithoutCheckpointKeyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages

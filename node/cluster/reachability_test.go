@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// expectLines sleeps for wait, and then checks that each text occurs in the fleet's log the wanted number of times.
+// expectLines sleeps for the given duration, and then checks that each text occurs in the fleet's log the wanted number of times.
 func (f *fleet) expectLines(wait time.Duration, want map[string]int) {
 	f.t.Helper()
 	time.Sleep(wait)
@@ -106,7 +106,7 @@ func TestMembersWarnIfRemovedFounderKeepsCalling(t *testing.T) {
 		requestVote()
 		f.expectLines(time.Second, map[string]int{`level=INFO msg="removed sender refused" on=n2`: 1, `msg="sender refused"`: 0})
 
-		f.server("n1").halt() // an idle node simulates ten minutes quickly
+		f.server("n1").halt() // with an idle node, ten minutes of virtual time pass quickly
 		time.Sleep(10 * time.Minute)
 		requestVote()
 		f.expectLines(time.Second, map[string]int{`level=WARN msg="sender refused" on=n2`: 1})

@@ -92,8 +92,9 @@ func (c watchedContext) Done() <-chan struct{} {
 	return c.Context.Done()
 }
 
-// Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old one have
-// finished, so a blocked reader could keep a follower offline until it needed yet another snapshot.
+// Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old state
+// have finished. A blocked reader could therefore keep a follower offline for so long that the follower would need another
+// snapshot.
 func TestCloseUnblocksWaitIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -150,8 +151,8 @@ func TestBoundedReadsWorkWithLongestLease(t *testing.T) {
 	})
 }
 
-// A restarted node reports a staleness of at least two leases, because a message from the leader can be that old. If it measured
-// staleness from its own start, it would serve bounded reads even when the lease is too long to allow them.
+// A restarted node reports a staleness of at least two lease timeouts, because a message from the leader can be that old. If the
+// node measured staleness from its own start, it would serve bounded reads even when the lease is too long to allow them.
 func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const lease = 2 * time.Second

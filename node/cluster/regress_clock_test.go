@@ -31,7 +31,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.Clock = clocks[name]
-			// Long timeouts keep an exit of the leader, or a spurious election, from masking a missing retry.
+			// With long timeouts, neither an exit of the leader nor a spurious election can mask a missing retry.
 			c.TransferStall = time.Hour
 			c.ElectionTimeout = time.Second
 			c.LeaseTimeout = time.Second
@@ -62,7 +62,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
-			// guardOff disables the clock check, and expects the failure.
+			// With guardOff, the test disables the clock check, and expects the failure.
 			withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 				var machine fakeClock
 				f := startCluster(t, 3, func(name string, c *Config) {
@@ -102,8 +102,8 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 	}
 }
 
-// A node that had a wrong clock as the leader stops blaming its clock once that is corrected. Otherwise every later
-// write without a leader would report the wrong cause.
+// A node that had a wrong clock as the leader must stop blaming the clock once it is corrected. Otherwise every later write that
+// fails for lack of a leader would report the wrong cause.
 func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

@@ -209,8 +209,8 @@ func promoterOf(n *node) membership.SafePromoter {
 	return membership.SafePromoter{Raft: n.raft.Raft, Committed: n.data.CommittedMembers}
 }
 
-// Every RPC from a removed node is rejected, except hello. Otherwise the node could use a connection that is still open to write,
-// or to add itself back as a member.
+// Every RPC from a removed node is rejected, except "hello". Otherwise the node could write, or add itself back as a member, over
+// a connection that is still open.
 func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -11,7 +11,7 @@ import (
 )
 
 // A deposed leader's staleness keeps growing while a write to its Raft log hangs. Raft's main loop is blocked and cannot step
-// down, so trusting Raft's role would report old data as fresh.
+// down, so a node that trusted Raft's role would report old data as fresh.
 func TestStalenessGrowsWhileDeposedLeaderHangs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -47,7 +47,7 @@ func TestStalenessGrowsWhileDeposedLeaderHangs(t *testing.T) {
 // After its machine was suspended, a leader adds the suspended time to its staleness, and checks that it still leads. The
 // monotonic clock stops during a suspension, so only the wall clock shows how old the data is.
 func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
-	// guardOff makes the wall clock hide the suspension too, and expects understated staleness.
+	// With guardOff, the wall clock stops during the suspension too, and the test expects understated staleness.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, clocks := startSuspendable(t, guardOff)
 		n1 := f.makeLeader("n1")
@@ -68,7 +68,7 @@ func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
 	})
 }
 
-// A follower also counts the time for which its machine was suspended as staleness.
+// Like a leader, a follower adds the time for which its machine was suspended to its staleness.
 func TestSuspendedFollowerReportsTrueStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, clocks := startSuspendable(t, false)

@@ -23,11 +23,11 @@ type stalledSender struct {
 	after   int64         // bytes to send before stalling
 	begun   atomic.Bool   // a sender has already stalled
 	reached chan struct{} // closed when the sender stalls
-	sender  string        // name of the stalled node, valid once reached is closed
+	sender  string        // name of the stalled node, valid once the "reached" channel is closed
 	giveUp  chan struct{} // closed to make the stalled send fail
 
-	// If ready is not nil, the snapshot is delayed until ready returns true. The sender's AppendEntries requests to that receiver
-	// are dropped for the rest of the term.
+	// If the "ready" function is not nil, the snapshot is delayed until it returns true. The sender's AppendEntries requests to
+	// that receiver are dropped for the rest of the term.
 	ready func(receiver string) bool
 }
 
@@ -194,13 +194,12 @@ func (s *server) mustHalt(doing string) {
 	}
 }
 
-// partialSnapshotBytes is enough bytes for part of a snapshot to reach the network, because Raft buffers 256 KiB before it
-// writes.
+// partialSnapshotBytes is how much of a snapshot must be sent before any of it reaches the network. Raft buffers 256 KiB before
+// it writes.
 const partialSnapshotBytes = 257 << 10
 
-// A node stops waiting for a snapshot whose sender has stalled, so that a new leader can be elected. Raft receives a
-// snapshot in its main loop, and cannot vote meanwhile. This also holds for a receiver that is a candidate when the
-// snapshot arrives.
+// A node stops waiting for a snapshot whose sender has stalled, so that a new leader can be elected. Raft receives a snapshot in
+// its main loop, and cannot vote meanwhile. The test also covers a receiver that is a candidate when the snapshot arrives.
 func TestLeaderIsReplacedIfItsSnapshotStalls(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -56,10 +56,10 @@ func (f *fleet) offerLeadership(to *node) {
 	}
 }
 
-// A leader that the others cannot call hands over its leadership. It can accept no write, and its heartbeats would
+// A leader that the others cannot call hands over its leadership. Such a leader can accept no write, and its heartbeats would
 // prevent an election.
 func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
-	// guardOff makes the leader wait an hour for its followers' reports, and expects the cluster to be stuck.
+	// With guardOff, the leader waits an hour for its followers' reports, and the test expects the cluster to be stuck.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var messages operatorMessages
 		f, _ := startUnreachableLeader(t, true, func(name string, c *Config) {

@@ -29,8 +29,8 @@ func (f *fleet) replaceByStub(name string, answer peerrpc.Handler) peerrpc.Links
 	return links
 }
 
-// The members reject a removed founder's Raft messages, although their settings still list it. Otherwise it could make
-// them follow it.
+// The members reject a removed founder's Raft messages, although their settings still list it. Otherwise the founder could become
+// their leader.
 func TestRemovedNodeCannotLead(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -61,8 +61,8 @@ func TestRemovedNodeCannotLead(t *testing.T) {
 	})
 }
 
-// Members still send hello requests to a removed founder. Its replies must neither stop a member, nor make the founder a member
-// again.
+// Members still send hello requests to a removed founder. The founder's replies must neither stop a member, nor make the founder
+// a member again.
 func TestHelloRepliesFromRemovedFounderAreIgnored(t *testing.T) {
 	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": peerrpc.ErrDuplicateNode} {
 		runInBubble(t, name, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// A removed node logs its removal once per start, and reports it in response to requests, even if it was down when it was
-// removed. It stops doing so once it has rejoined.
+// A removed node logs its removal once per start, and mentions the removal in its responses to requests. That holds even if the
+// node was down when it was removed. Both stop once the node has rejoined.
 func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 	t.Parallel()
 	for name, down := range map[string]bool{"while it runs": false, "while it is down": true} {

@@ -151,7 +151,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 				written = n.mustSubmit(t, op).Index
 			}
 
-			// The state never sees barrier entries, so these push the snapshot's index past the durable index.
+			// The state never sees barrier entries, so barriers push the snapshot's index past the durable index.
 			if err := n.raft.Barrier(0).Error(); err != nil {
 				t.Fatal(err)
 			}
@@ -277,8 +277,8 @@ func TestMostlyEmptyRaftLogIsCompacted(t *testing.T) {
 	})
 }
 
-// A node refuses to start if its Raft log does not continue where its state ends. In each case, the arguments of store are the
-// first index, the last index and the term.
+// A node refuses to start if its Raft log does not continue where its state ends. In each case, the arguments of the store helper
+// are the first index, the last index and the term.
 func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -366,7 +366,7 @@ func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 	}
 }
 
-// A data directory can be opened only under the name of the node that created it. open uses the name "a" by default.
+// A data directory can be opened only under the name of the node that created it. The open helper uses the name "a" by default.
 func TestStartupRejectsChangedNodeName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()

@@ -147,8 +147,8 @@ func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	}
 }
 
-// Each restored voter picks a random term. The test makes the voter with the highest term the distant one, so its votes arrive
-// after each election is decided. Unless the others have adopted its term, it deposes every leader.
+// Each restored voter picks a random term. The test adds latency to the voter with the highest term, so its votes arrive after
+// each election is decided. That voter deposes every leader unless the others have adopted its term.
 func TestRestoredVotersElectStableLeaderDespiteLatency(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {
@@ -255,8 +255,8 @@ func TestMemberRestoredIntoLiveClusterRefusesToStart(t *testing.T) {
 	})
 }
 
-// A restored registry starts only when all its nodes have been restored. A node that is restored a second time must exit, even
-// with the same backup, because the others started with its first restore.
+// A restored registry starts only when all its nodes have been restored. A node that is restored a second time must exit, even if
+// the backup is the same, because the other nodes know it by its first restore.
 func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -278,7 +278,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 		restoreAndStart(n1)
 		restoreAndStart(n2)
 		n3.onDisk()
-		n3.start() // has no data, but must not bootstrap a registry either
+		n3.start() // n3 has no data, and must not bootstrap a registry
 		waits := func(s *server, what string) bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -339,8 +339,8 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 	})
 }
 
-// n5 is restored with the others, but starts late. Meanwhile n1 loses its data and is readmitted, so it has no record of the
-// restore. n5 must still be allowed to start, as long as another node expects it.
+// n5 is restored with the others, but starts late. Meanwhile n1 loses its data and is readmitted, so n1 has no record of the
+// restore. n5 must still be allowed to start, as long as another node expects n5.
 func TestRestoredNodeCanStartAfterOthersElectedLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -387,8 +387,8 @@ func TestRestoredNodeCanStartAfterOthersElectedLeader(t *testing.T) {
 	})
 }
 
-// After a restore, a clock that is 40 days ahead of the backup is trusted, because backups may be old. A clock that is
-// behind the backup is not.
+// After a restore, a clock that is 40 days ahead of the backup is trusted, because backups may be old. A clock that is behind the
+// backup is suspect.
 func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

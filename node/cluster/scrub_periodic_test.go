@@ -33,7 +33,7 @@ func (f *fleet) closedPassport() *passport {
 	return p
 }
 
-// erase erases a deactivated passport. It takes a second, the length of the recovery window.
+// erase erases a deactivated passport. The call takes one second, the length of the recovery window.
 func (f *fleet) erase(p *passport) {
 	f.t.Helper()
 	if err := f.leader().eraseWhenFinal(p); err != nil {

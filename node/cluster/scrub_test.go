@@ -86,7 +86,7 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 		}
 
 		before := n.logFirst()
-		scrub(t, n) // a no-op: the node remembers across the restart that no erasure is pending
+		scrub(t, n) // does nothing, because the node still knows after the restart that no erasure is pending
 		if got := n.logFirst(); got != before {
 			t.Errorf("a second scrub truncated the log from %d to %d", before, got)
 		}

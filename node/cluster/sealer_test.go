@@ -61,7 +61,7 @@ func (f *fleet) mustSeal() {
 	}
 }
 
-// Any leader appends a seal soon after a write. Without new writes, the next seal is due only a minute later.
+// Every leader appends a seal soon after a write. Without new writes, the next seal is not due for another minute.
 func TestSealIsAppendedSoonAfterWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -85,8 +85,8 @@ func TestSealIsAppendedSoonAfterWrites(t *testing.T) {
 	})
 }
 
-// earlierRelease wraps a Network so that nodes report known as their highest supported cluster version, as an earlier release
-// would.
+// earlierRelease wraps a Network so that nodes report its "known" field as their highest supported cluster version, as an earlier
+// release would.
 type earlierRelease struct {
 	peerrpc.Network
 	known *atomic.Uint32

@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// Raft drains, without a timeout, any snapshot that it cannot store (here, all zeros) or rejects (here, the unknown version 99).
-// If the sender stalls, the receiver must abort the stream, or it would apply no new writes.
+// If Raft cannot store a snapshot or rejects it, Raft drains the stream without a timeout. The test causes the first case with a
+// snapshot of zeros, and the second with the unknown version 99. If the sender stalls, the receiver must abort the stream, or it
+// would apply no new writes.
 func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {
@@ -90,8 +91,8 @@ func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 	})
 }
 
-// The joining node has the wrong checkpoint key, and the caller's deadline expires before Join would fail for that reason. The
-// error must still mention the key.
+// The joining node has the wrong checkpoint key, but the caller's deadline expires before Join rejects the key. The error must
+// still mention the key.
 func TestTimedOutJoinMentionsWrongCheckpointKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)

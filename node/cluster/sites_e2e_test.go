@@ -8,7 +8,7 @@ import (
 )
 
 // Five voters are spread over three sites as in docs/operating.md, and each site in turn is down for eleven minutes of virtual
-// time. The commands on that page are tested by the runbook suite.
+// time. The runbook suite tests the commands in that document.
 func TestFiveVotersSurviveLongOutageOfEachSite(t *testing.T) {
 	t.Parallel()
 	bubbleWithin(t, time.Hour, func(t *testing.T) {

@@ -113,8 +113,8 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 	})
 }
 
-// A node that was down while another one joined still follows that new member when it leads. If it kept rejecting the
-// unknown node's connections, it could never catch up.
+// A node is down while a new member joins. After its restart, the node must follow that member if the member leads. If the node
+// kept rejecting the unknown member's connections, it could never catch up.
 func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -73,7 +73,7 @@ func TestStartupCheckUsesCurrentVoters(t *testing.T) {
 	})
 }
 
-// A node receives hello requests from its peers during Recover, when Raft is not running. They must not crash it.
+// A node receives hello requests from its peers during Recover, when Raft is not running. These requests must not crash the node.
 func TestPeerHelloDuringRecoverDoesNotPanic(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -92,8 +92,8 @@ func TestPeerHelloDuringRecoverDoesNotPanic(t *testing.T) {
 	})
 }
 
-// The startup check uses the running node's registry ID and voter list. If a peer that is not a voter belongs to another
-// registry, the check logs that and passes.
+// The startup check uses the running node's registry ID and voter list. If a nonvoting peer belongs to another registry, the
+// check logs the mismatch and passes.
 func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -88,7 +88,7 @@ func TestLeaderChangeIsDetectedOncePerTerm(t *testing.T) {
 		want   bool
 	}{
 		{"", 0, false},
-		{"a", 2, false}, // the first known leader is no change
+		{"a", 2, false}, // the first known leader does not count as a change
 		{"a", 2, false},
 		{"", 3, false}, // an election
 		{"b", 3, true},

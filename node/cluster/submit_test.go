@@ -203,7 +203,7 @@ func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 	})
 }
 
-// Each command is just over a third of the limit, so two fit into a batch and the third is carried over.
+// Each command is just over a third of the limit, so two commands fit into a batch, and the next one is carried over.
 func TestBatchRespectsByteLimit(t *testing.T) {
 	const limit = registry.MaxOperation + 4<<10
 	inBubble(t, func(t *testing.T) {
@@ -219,8 +219,8 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 	})
 }
 
-// A lagging state could reject a write that depends on one acknowledged elsewhere. So a rejection is returned only after a read
-// barrier and a second validation.
+// A lagging state could reject a write that depends on an earlier write, which another node has acknowledged. So a rejection is
+// returned only after a read barrier and a second validation.
 func TestRejectedWriteIsRevalidatedAfterReadBarrier(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -327,7 +327,7 @@ func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 	})
 }
 
-// If a record on which validation relied changes before the command is applied, the command is validated again, and the second
+// If validation relied on a record that changes before the command is applied, the command is validated again, and the second
 // result is returned.
 func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

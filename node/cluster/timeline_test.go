@@ -57,7 +57,7 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 			restoredFleet.leader(name)
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
-			restoredFleet.server(name).halt() // the restore record that survives a restart must not add a timeline
+			restoredFleet.server(name).halt() // the restore record survives a restart, but must not add another timeline
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
 			if again := restoredFleet.waitSettled().st.Timelines(); !slices.Equal(again, restored) {

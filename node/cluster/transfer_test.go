@@ -22,11 +22,11 @@ type pausedTransfer struct {
 	resume func()
 }
 
-// startPausedTransfer returns once the snapshot transfer has paused. In the result, resume continues the transfer, and copies
-// counts the snapshots sent.
+// startPausedTransfer returns once the snapshot transfer has paused. The result's "resume" field continues the transfer, and its
+// "copies" field counts the snapshots sent.
 func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
 	p := new(pausedTransfer)
-	var link gate // pass blocks while the gate is shut
+	var link gate // link.pass blocks while the gate is shut
 
 	network := newNet()
 	network.timeout = peerrpc.MaxSnapshotPause
@@ -86,7 +86,7 @@ func TestJoiningNodeNeedsOnlyOneSnapshot(t *testing.T) {
 			t.Errorf("the join took %d copies, want 1", copies)
 		}
 
-		// The erasures that the transfer delayed complete once it has finished.
+		// The transfer has delayed some erasures. They complete after it ends.
 		time.Sleep(2 * scrubPeriod) // virtual time
 		for _, s := range f.servers {
 			if pending := s.node().Status().ErasurePending; pending != 0 {
@@ -162,16 +162,16 @@ func TestMaxAppendEntriesAllows64LargeBatches(t *testing.T) {
 	}
 }
 
-// A leader that missed a reply resends the first entries after a snapshot. The entry before them is no longer in any Raft log, so
-// the receiver must match the request by its first entry instead.
+// A leader that missed a reply resends the first entries after a snapshot. The entry that precedes them is no longer in any Raft
+// log, so the receiver must compare the request's first entry with its own log instead.
 func TestResentAppendEntriesIsMatchedByFirstEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
 		index, term := n.st.Applied()
 
-		// If the first entry has the stored term, the filter sets PrevLogEntry to 0, so that Raft skips its check of the
-		// predecessor. Otherwise the request stays as it is.
+		// If the request's first entry has the same term as the stored entry, the filter sets PrevLogEntry to 0, so that Raft
+		// skips its check of the preceding entry. Otherwise the request stays as it is.
 		for sentTerm, wantPrevious := range map[uint64]uint64{term: 0, term + 1: index - 1} {
 			request := &raft.AppendEntriesRequest{
 				PrevLogEntry: index - 1, PrevLogTerm: term, Entries: []*raft.Log{{Index: index, Term: sentTerm}},

@@ -22,7 +22,7 @@ import (
 type persistentFault struct {
 	name    string
 	ability wire.Ability
-	silent  bool // causes no error, so writes may pause for longer before it is detected
+	silent  bool // causes no error, so detection is slower and writes may pause for longer
 	fatal   bool // may make the node exit
 	latent  bool // may go undetected on a follower
 }

@@ -169,7 +169,7 @@ func (f *fleet) term() (term uint64) {
 	return term
 }
 
-// proves reports whether the named node has published the log entry at position, and serves a proof bundle for p that verifies.
+// proves reports whether the named node has published the log entry at the given position, and serves a valid proof bundle for p.
 func (f *faultyFleet) proves(name string, p *passport, position uint64) (proved bool) {
 	if n := f.server(name).node(); n != nil {
 		n.use(func() {

@@ -35,7 +35,7 @@ func TestClusterToleratesUnhealthyMinority(t *testing.T) {
 	t.Parallel()
 	var scenarios []faultScenario
 	turn := 0
-	// Each chunk holds the scenarios of one fault, except the last, whose scenarios have two faults.
+	// Each chunk holds the scenarios of one fault. The last chunk instead holds the scenarios with two faults.
 	for ofFault := range slices.Chunk(faultScenarios(*scenarioSeed, 1+variantsPerFault, 3*time.Second), 1+variantsPerFault) {
 		scenarios = append(scenarios, ofFault[0], ofFault[1+turn%variantsPerFault])
 		turn++
@@ -43,7 +43,7 @@ func TestClusterToleratesUnhealthyMinority(t *testing.T) {
 	runFaultScenarios(t, scenarios)
 }
 
-// A leader whose entries are lost in the network must step down, although its heartbeats, pings and reports arrive.
+// A leader whose entries are lost in the network must step down, although its heartbeats, pings and reports still get through.
 func TestLeaderStepsDownWhenNetworkDropsItsEntries(t *testing.T) {
 	t.Parallel()
 	faults := []*persistentFault{largeLost}
@@ -52,8 +52,8 @@ func TestLeaderStepsDownWhenNetworkDropsItsEntries(t *testing.T) {
 	})
 }
 
-// Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so it has no lost
-// entries to notice. It must step down anyway.
+// Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so the leader
+// creates no entries whose loss would reveal the fault. It must step down anyway.
 func TestLeaderStepsDownWhenNetworkDropsLargeRPCs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const mtu = 1400
@@ -211,7 +211,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 
 	// Inject the faults.
 	for i, fault := range run.faults {
-		if fault == keyMissing && i > 0 { // inject first, because it needs a working fleet
+		if fault == keyMissing && i > 0 { // inject this fault first, while the fleet still works
 			run.injectFault(unhealthy[i], fault)
 		}
 	}
@@ -268,8 +268,8 @@ func (run *scenarioRun) playShared() {
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
 
-	// These faults may change the term: they are detected only on the leader, or they make Raft or the test itself change the
-	// leader.
+	// These faults may change the term. Either they are detected only on the leader, or they make Raft or the test itself change
+	// the leader.
 	moves := []*persistentFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
@@ -278,7 +278,7 @@ func (run *scenarioRun) playShared() {
 	run.mustWork(writesAfterError, true)
 }
 
-// await fails the test unless ok returns true within limit, measured from began.
+// await fails the test unless the function "ok" returns true by began.Add(limit).
 func (run *scenarioRun) await(what string, began time.Time, limit time.Duration, ok func() bool) {
 	run.t.Helper()
 	for !ok() && time.Since(began) <= limit {
@@ -312,9 +312,9 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 	return p, r.Position
 }
 
-// mustWork requires a write to succeed within limit. If proved is set, the write must also become provable. mustWork returns how
-// long each took. It first waits a second, because a leader may need that long to detect its fault. That second is included in
-// the results unless the first attempt succeeds at once.
+// mustWork requires a write to succeed within the limit. If "proved" is true, the write must also become provable. mustWork
+// returns how long the write and the proof took. It first waits a second, because a leader may need that long to detect its
+// fault. That second is included in the results unless the first attempt succeeds at once.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond
@@ -341,7 +341,7 @@ func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proo
 // mustBeReportedUnhealthy requires that the named node reports its fault, and that the leader lists it as an unhealthy voter.
 func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	fault := run.hosts[name].fault.Load()
-	if fault.latent || fault == oneLink && run.voters == 3 { // two of three are a majority
+	if fault.latent || fault == oneLink && run.voters == 3 { // with one link down, each node still reaches a majority
 		return
 	}
 	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterStall, func() bool {
@@ -357,8 +357,8 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	})
 }
 
-// mustKeepTerm waits until the Raft term has stayed unchanged for span. term is the last known term, and since is when it was
-// observed.
+// mustKeepTerm waits until the Raft term has stayed unchanged for the given span. The other arguments are the last known term and
+// the time when it was observed.
 func (run *scenarioRun) mustKeepTerm(term uint64, since time.Time, span time.Duration) {
 	run.await("leadership comes to rest", time.Now(), writesAfterStall+span, func() bool {
 		if now := run.term(); now != term {

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// wiring holds the parts that Raft is started with. A test disables a safety check by replacing a wrapper with the
-// part that it wraps.
+// The wiring type holds the parts that Raft is started with. A test disables a safety check by replacing a wrapper with the part
+// that it wraps.
 type wiring struct {
 	machine raft.FSM
 	log     raft.LogStore

@@ -69,8 +69,8 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 	return "", peerrpc.ErrNoLeader
 }
 
-// TransferTo transfers leadership to the named voter without checking its health. The target is never left to Raft, which might
-// choose a dead node.
+// TransferTo transfers leadership to the named voter without checking its health. Raft is never allowed to choose the target,
+// because it might choose a dead node.
 func (c *Coordinator) TransferTo(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 
 // stepDownDelay is how long another voter must have been healthier before the leader steps down. A fault may hit all nodes at
 // once, and the leader may merely be the first to notice. The delay gives the other voter two rounds of health probes to notice
-// it too, so that leadership does not move needlessly.
+// the fault too, so that leadership does not move needlessly.
 const stepDownDelay = 2*health.ProbeInterval + health.ProbeInterval/4
 
 // action is what an unhealthy leader does after a poll.
@@ -54,9 +54,9 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 	return actionMute, dueAt
 }
 
-// electionHelps reports whether a leader that has found no successor should stop its heartbeats to force an election. That helps
-// if the leader is unable to lead while a majority is healthy, because the leader's own fault may be what keeps those voters from
-// catching up.
+// electionHelps reports whether a leader that has found no successor should stop its heartbeats to force an election. An election
+// helps if the leader is unable to lead while a majority is healthy, because the leader's own fault may prevent the healthy
+// voters from catching up.
 //
 // The same node may win that election. To avoid an endless series of elections, the caller then sets minCommit above the commit
 // index, so that the node forces another election only after a new entry has been committed.

@@ -22,8 +22,9 @@ func pollOf(voters int, answers ...health.Faults) pollResult {
 	return poll
 }
 
-// A leader with a fault transfers leadership if a healthier voter responds. Otherwise, if it is cut off from the majority, it
-// stops its heartbeats once to force an election. Both actions wait for stepDownDelay, unless the leader's clock is wrong.
+// A leader with a fault transfers leadership if a healthier voter responds. Otherwise, if the leader is cut off from the
+// majority, it stops its heartbeats once to force an election. Both actions wait for stepDownDelay, unless the leader's clock is
+// wrong.
 func TestDecideStepDown(t *testing.T) {
 	t.Parallel()
 	slow := faultOf(wire.AbilityStore, wire.Impaired)

@@ -36,7 +36,7 @@ type EarlyElection struct {
 // campaign is this node's attempt to win an early election.
 type campaign struct {
 	term     uint64
-	ctx      context.Context // cancelled by withdraw; expires once Raft's own timeout has passed on every voter
+	ctx      context.Context // cancelled by the withdraw function; expires once Raft's own timeout has passed on every voter
 	withdraw context.CancelFunc
 	rivals   map[raft.ServerID]*rival
 }
@@ -44,11 +44,11 @@ type campaign struct {
 // rival tracks another member, a potential competitor, during a campaign.
 type rival struct {
 	refused    atomic.Bool   // this node has rejected a pre-vote request from the rival
-	leaderless chan struct{} // closed at that rejection: a node that requests pre-votes also grants them
+	leaderless chan struct{} // closed at that rejection; a rival that requests pre-votes has no leader, and so grants them too
 }
 
-// Watch makes Raft time out early on a leader whose process seems to be gone. leader is the name of this node's current leader,
-// or "" if it has none. Call Watch periodically.
+// Watch makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of this node's current
+// leader, or "" if there is none. Call Watch periodically.
 func (e *EarlyElection) Watch(leader string) {
 	gone := e.isGone(leader)
 	if gone == e.leaderGone {
@@ -98,7 +98,8 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 	return c, c != nil && c.term == term && c.ctx.Err() == nil && c.rivals[member] != nil
 }
 
-// RequestPreVote requests a voter's pre-vote for term by calling ask, and returns the result that Raft should count.
+// RequestPreVote uses the callback to request a voter's pre-vote for the given term, and returns the result that Raft should
+// count.
 //
 // A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. So
 // during a campaign, RequestPreVote retries as soon as the voter requests a pre-vote itself. An unhealthy voter never requests
@@ -131,8 +132,8 @@ func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, ask fun
 }
 
 // RefusePreVote rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
-// request makes this node withdraw, unless its election has already begun. The stronger node is the one with the more up-to-date
-// Raft log or, if the logs are equal, the name that sorts first.
+// request makes this node withdraw, unless this node's election has already begun. The stronger node is the one with the more
+// up-to-date Raft log or, if the logs are equal, the name that sorts first.
 func (e *EarlyElection) RefusePreVote(rpc raft.RPC) bool {
 	request, ok := rpc.Command.(*raft.RequestPreVoteRequest)
 	if !ok {

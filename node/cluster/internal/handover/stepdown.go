@@ -70,8 +70,8 @@ func (s *StepDown) check() {
 
 	s.pollAndAct(term, faults)
 
-	// If this node is still the leader, no new leader is on its way. So if its clock is wrong, make writes fail at once with that
-	// reason instead of waiting for a new leader.
+	// If this node is still the leader, no successor is taking over. If its clock is wrong, writes should then fail at once with
+	// that reason, instead of waiting for a new leader.
 	if s.Raft.IsLeader() {
 		s.SetClockFault(s.Clocks.Fault())
 	}

@@ -41,7 +41,7 @@ func (w *TransferWatchdog) Run(leader Leader) {
 			return
 		}
 
-		// Client writes may be rare. If none was rejected since the last check, probe with a write of our own.
+		// Client writes may be rare. If no write was rejected since the last check, probe with a write of our own.
 		if blocked.Running() && !w.suspected.Load() && leader.Leading() != nil {
 			w.probe(leader)
 		}

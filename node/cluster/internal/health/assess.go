@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// recoveryPeriod is how long a node stays impaired after a fault has cleared. It keeps leadership away from a flapping node.
+// recoveryPeriod is how long a node stays impaired after a fault has cleared. This period keeps a flapping node from becoming the
+// leader.
 const recoveryPeriod = 5 * time.Second
 
 // Result is the latest result of one health check.
@@ -37,7 +38,8 @@ type Assessment struct {
 // AllFaults returns the active faults, followed by the recently cleared ones.
 func (a Assessment) AllFaults() Faults { return slices.Concat(a.Active, a.Recovering) }
 
-// PublicWarning returns fault as an error whose text is safe to show to anybody. fault.Reason has details for the operator only.
+// PublicWarning converts a fault into an error whose text is safe to show to anybody. fault.Reason has details for the operator
+// only.
 func (a Assessment) PublicWarning(fault wire.HealthFault) error {
 	return fmt.Errorf("this node is %s: %w", describeGrade(fault.Fitness), a.errs[fault.Ability])
 }

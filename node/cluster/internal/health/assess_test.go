@@ -10,7 +10,7 @@ import (
 )
 
 // A node's grade is that of its worst fault, and each ability has at most one fault. A cleared fault leaves the node impaired for
-// recoveryPeriod. Recovered is true if only such cleared faults remain.
+// recoveryPeriod. HasOnlyClearedFaults is true if no other faults remain.
 func TestWorstFaultDeterminesHealthGrade(t *testing.T) {
 	t.Parallel()
 	now := time.Now()

@@ -1,9 +1,9 @@
 // Package health decides whether this node is healthy enough to lead its cluster.
 //
 // A leader needs five abilities (wire.Ability): network, clock, store, sign and publish. A fault (wire.HealthFault) affects one
-// of them. Its grade (wire.Fitness) says whether it leaves the node impaired or unable to lead.
+// of them. The fault's grade (wire.Fitness) says whether the node is impaired or unable to lead.
 //
 // Contacts, Clocks and Storage each probe one ability in the background and cache the result. Monitor combines these results, and
-// those of other packages, into one Assessment. Package handover acts on it. Start reading at Monitor; the rules are in
-// node/cluster/DESIGN.md, "Health".
+// those of other packages, into one Assessment. Package handover acts on the Assessment. Start reading at Monitor; the rules are
+// in node/cluster/DESIGN.md, "Health".
 package health

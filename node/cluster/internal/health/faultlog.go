@@ -21,7 +21,7 @@ type faultLog struct {
 	name  string // this node's name
 	event event.Reporter
 
-	faults      Faults                // the faults that were in the log as of the last update
+	faults      Faults                // the faults logged as of the last update
 	errors      map[wire.Ability]bool // which of those faults were logged as errors
 	behindSince time.Time             // zero unless the node was behind at the last update
 }

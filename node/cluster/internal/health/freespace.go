@@ -23,7 +23,7 @@ type FreeSpace struct {
 	dir     string
 	reserve uint64
 
-	measuredAt atomic.Int64  // clock.SinceStart, in ns, of Check's last measurement; initially 0
+	measuredAt atomic.Int64  // when Check last measured, as clock.SinceStart in ns; initially 0
 	free       atomic.Uint64 // the last measurement
 }
 

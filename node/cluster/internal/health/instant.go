@@ -15,8 +15,8 @@ func (i Instant) Skew() time.Duration {
 	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
 }
 
-// Since returns the time elapsed from earlier to i, using whichever clock shows more. If the wall clock was set forward, the
-// result is too long. That errs on the safe side, because data then seems older than it is.
+// Since returns the time elapsed from an earlier instant to i, using whichever clock shows more. If the wall clock was set
+// forward, the result is too long. That errs on the safe side, because data then seems older than it is.
 func (i Instant) Since(earlier Instant) time.Duration {
 	return max(i.Monotonic-earlier.Monotonic, i.Wall.Sub(earlier.Wall), 0)
 }

@@ -18,7 +18,7 @@ type Latency struct {
 	streak  time.Duration // total time of the latest consecutive slow operations
 }
 
-// Measure runs operation and records how long it takes.
+// Measure runs the operation and records how long it takes.
 func (l *Latency) Measure(operation func() error) error {
 	started := time.Now()
 	l.mu.Lock()

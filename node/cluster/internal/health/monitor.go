@@ -59,8 +59,8 @@ type Monitor struct {
 	past map[wire.Ability]pastFailure
 }
 
-// Results returns the latest result of every check. Each check tests one ability that a leader needs, and its grade says whether
-// a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
+// Results returns the latest result of every check. Each check tests one ability that a leader needs. The check's grade says
+// whether a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
 //
 // Most failures linger: the node stays impaired for a few seconds after they clear, because one good probe does not prove that
 // the fault is over. Clock and backlog failures do not linger, because they are measured directly.
@@ -116,15 +116,15 @@ func (m *Monitor) Run() {
 		m.Replication.Sample()
 
 		// The local clock check (clock.Watch) logs its own warnings, so omit the clock fault here to avoid logging it twice. But
-		// keep the fault if this loop has already logged a clock fault, such as an offset from the other nodes. Otherwise its
-		// disappearance would be logged as a recovery.
-		behind := m.Backlog.Fault() != nil // also checked before Assess, because the backlog can clear meanwhile
+		// keep the fault if this loop has already logged a clock fault, such as an offset from the other nodes. Omitting it then
+		// would log a false recovery.
+		behind := m.Backlog.Fault() != nil // checked both before and after Assess, because the backlog can clear meanwhile
 		faults := m.Assess().AllFaults()
 		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 
-		if m.IsRemoved() { // the peers rightly reject this node's calls, and its removal has been logged
+		if m.IsRemoved() { // the peers rightly reject this node's calls, and the removal is already logged
 			return
 		}
 		onlyBehind := (behind || m.Backlog.Fault() != nil) && m.Storage.checkWritable() == nil

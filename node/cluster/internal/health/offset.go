@@ -12,9 +12,10 @@ import (
 // offset from this node's clock, and a larger step makes that offset invalid.
 const maxClockStep = clock.MaxOffset / 10
 
-// offsetFromMajority returns how far the clock of node self is ahead of the median of the voters' clocks, its own included.
-// reports holds the status report that each voter last sent to this node. skew is this node's wall clock minus its monotonic
-// clock, which changes only when the wall clock is set. known is false if less than a majority of the voters has a usable report.
+// offsetFromMajority returns how far this node's clock is ahead of the median of all voters' clocks, including its own. The
+// reports map holds the status report that each voter last sent to this node. skew is this node's wall clock minus its monotonic
+// clock, which changes only when the wall clock is set. The second result is false if less than a majority of the voters has a
+// usable report.
 func offsetFromMajority(
 	self string, voters []string, reports map[string]report.ReceivedReport, skew time.Duration, now time.Time,
 ) (ahead time.Duration, known bool) {
@@ -36,7 +37,7 @@ func offsetFromMajority(
 	if len(offsets) < len(voters)/2+1 {
 		return 0, false
 	}
-	return -Median(offsets), true // offsets says how far the others are ahead of this node, so invert the sign
+	return -Median(offsets), true // the offsets are the others' clocks minus this node's, so invert the sign
 }
 
 // Median returns the median of offsets, which must not be empty. It sorts the slice.

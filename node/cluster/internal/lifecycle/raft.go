@@ -26,7 +26,7 @@ type Raft struct {
 // NewRaft returns a handle without an instance.
 func NewRaft() *Raft { return &Raft{started: make(chan struct{})} }
 
-// Set stores the running instance and closes Started. It must be called only once.
+// Set stores the running instance and closes the Started channel. It must be called only once.
 func (r *Raft) Set(instance *raft.Raft) {
 	r.Raft = instance
 	close(r.started)
@@ -49,7 +49,7 @@ func (r *Raft) LeaderName() string {
 // Members returns this node's latest Raft configuration, which may not be committed yet.
 func (r *Raft) Members() raft.Configuration { return r.GetConfiguration().Configuration() }
 
-// Reconfigure applies change to Raft's reloadable settings under a lock, so that concurrent changes are not lost.
+// Reconfigure applies the callback to Raft's reloadable settings under a lock, so that concurrent changes are not lost.
 func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	r.reloading.Lock()
 	defer r.reloading.Unlock()
@@ -76,9 +76,9 @@ func IsEntryNeverAppended(err error) bool {
 // Compare LeaderTerms by pointer. A leader that stops proposing and resumes in the same Raft term gets a new LeaderTerm.
 type LeaderTerm struct{ Term uint64 }
 
-// RaftParticipation tracks whether this node takes part in Raft yet. A node must not vote with an old copy of its data, so a starting
-// node first checks its data with its peers. Until that check passes, Raft runs and the node serves stale reads, but it receives
-// no Raft messages and does not campaign. Participation is safe for concurrent use.
+// RaftParticipation tracks whether this node takes part in Raft yet. A node must not vote with an old copy of its data, so a
+// starting node first checks its data with its peers. Until that check passes, Raft runs and the node serves stale reads, but the
+// node receives no Raft messages and does not campaign. RaftParticipation is safe for concurrent use.
 type RaftParticipation struct {
 	once    sync.Once
 	started chan struct{}

@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// LogLimitFactorDuringSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next
-// needs the entries after the snapshot. If they were truncated meanwhile, it would need another snapshot.
+// LogLimitFactorDuringSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower. After the
+// snapshot, the follower needs the entries that follow it. If they were truncated meanwhile, the follower would need another
+// snapshot.
 const LogLimitFactorDuringSnapshot = 8
 
 // maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
@@ -68,12 +69,13 @@ func (c *Compactor) trimIfDue() {
 	defer c.CompactionLock.Release(1)
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
-	keep := c.Log.CountNewestEntriesWithin(target) // how many of the last entries fit into target bytes
+	keep := c.Log.CountNewestEntriesWithin(target) // how many of the last entries fit into the target size
 	_ = c.trim(keep)                               // after an error, the next call tries again
 }
 
-// trim deletes all but the last keep entries of the Raft log. The deleted entries are usually already durable in the state, so
-// trim avoids a snapshot. A snapshot would flush a partly filled memtable, and small flushes cause more compactions.
+// trim deletes the oldest entries of the Raft log, and keeps the given number. The deleted entries are usually already durable in
+// the state, so trim avoids a snapshot. A snapshot would flush a partly filled memtable, and small flushes cause more
+// compactions.
 //
 // Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
 func (c *Compactor) trim(keep uint64) error {
@@ -93,8 +95,8 @@ func (c *Compactor) trim(keep uint64) error {
 	return c.Log.DeleteRange(first, through)
 }
 
-// Truncate deletes all but the last keep entries of the Raft log, and keeps at least one. It makes Raft take a snapshot, which
-// flushes the state before any entry is deleted. The caller holds CompactionLock.
+// Truncate deletes the oldest entries of the Raft log, and keeps the given number, but at least one. It makes Raft take a
+// snapshot, which flushes the state before any entry is deleted. The caller holds CompactionLock.
 func (c *Compactor) Truncate(keep uint64) error {
 	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(keep, 1) }); err != nil {
 		return err

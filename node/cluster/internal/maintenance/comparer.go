@@ -22,10 +22,10 @@ type StateMismatchRequest struct {
 	Hash  string `cbor:"2,keyasint"` // the majority's state hash
 }
 
-// StateComparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without it, a node
-// with a diverged state would serve wrong data unnoticed.
+// StateComparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without this
+// check, a node with a diverged state would serve wrong data unnoticed.
 //
-// The leader compares periodically (this file) and on an operator's request (check.go). Comparer is safe for concurrent use.
+// The leader compares periodically (this file) and on an operator's request (check.go). StateComparer is safe for concurrent use.
 type StateComparer struct {
 	Name     string        // this node's name
 	Interval time.Duration // time between periodic comparisons
@@ -81,8 +81,8 @@ func (c *StateComparer) CompareOnce(ctx context.Context) {
 	}
 }
 
-// referenceHash returns the hash against which the members are compared: the hash shared by a majority of the voters or, if there
-// is no such majority, the leader's. results[i] belongs to members[i].
+// referenceHash returns the hash against which the members are compared. That is the hash that a majority of the voters shares
+// or, if there is no such majority, the leader's hash. results[i] belongs to members[i].
 func referenceHash(members []raft.Server, results []wire.NodeCheck, leader string) (hash string, byMajority bool) {
 	voters := 0
 	votes := make(map[string]int)

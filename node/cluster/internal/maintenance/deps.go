@@ -55,7 +55,7 @@ type Leader interface {
 // LeaderFinder extends Leader with helpers for requests that must reach the leader, which may be another node.
 type LeaderFinder interface {
 	Leader
-	// RetryUntilLeader repeats try for a limited time while it returns peerrpc.ErrNoLeader.
+	// RetryUntilLeader repeats the callback for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 	// Explain replaces a generic error with a more specific cause, if this node knows one.
 	Explain(err error) error

@@ -19,7 +19,7 @@ type freelistCost struct {
 }
 
 // isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. Bulk writes reuse the
-// free pages before the cost gets that high, but single writes do not. appends is the total number of appends so far.
+// free pages before the cost gets that high, but single writes do not. The first argument is the total number of appends so far.
 func (f *freelistCost) isRewriteDue(appends uint64, freeBytes, logBytes int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

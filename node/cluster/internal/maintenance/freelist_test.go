@@ -16,8 +16,8 @@ func TestLogIsRewrittenWhenFreelistGetsTooCostly(t *testing.T) {
 	}{
 		// Up to 4 MiB of free pages count as harmless.
 		{name: "a short list, written very often", appends: 1_000_000, free: 1 << 20, want: false},
-		// A thousand 64 KiB freelists are 62.5 MiB. Two thousand exceed the log's 100 MiB, which triggers a rewrite and resets
-		// the cost.
+		// A thousand writes of a 64 KiB freelist cost 62.5 MiB. Two thousand cost more than the log's 100 MiB, which triggers a
+		// rewrite and resets the cost.
 		{name: "64 KiB, a thousand times", appends: 1_001_000, free: 32 << 20, want: false},
 		{name: "and a thousand times more", appends: 1_002_000, free: 32 << 20, want: true},
 		{name: "just after that", appends: 1_002_010, free: 32 << 20, want: false},

@@ -1,6 +1,6 @@
 package maintenance
 
-// This file implements both sides of peerrpc.MethodStateHash, which the leader uses to collect the members' state hashes.
+// This file has the client and the handler of peerrpc.MethodStateHash, with which the leader collects the members' state hashes.
 
 import (
 	"context"

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// RaftLogRetention tracks which Raft entries must be kept for members that are receiving a snapshot. Until it has caught up, a receiver
-// needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
+// RaftLogRetention tracks which Raft entries must be kept for members that are receiving a snapshot. Until it has caught up, a
+// receiver needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
 //
-// Only the sender knows of a transfer, and leadership may change before it ends. So each node reports its LocalRetainIndex to the
-// leader, whose replies pass the lowest index to all nodes (RecordPeerIndex). An index of 0 means that no entries are needed.
-// Retention is safe for concurrent use.
+// Only the sender knows of a transfer, and leadership may change before the transfer ends. So each node reports its
+// LocalRetainIndex to the leader, and the leader's replies pass the lowest index on to all nodes (RecordPeerIndex). An index of 0
+// means that no entries are needed. RaftLogRetention is safe for concurrent use.
 type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
 	Applied         func() uint64            // returns this node's applied index
@@ -18,7 +18,7 @@ type RaftLogRetention struct {
 
 	mu          sync.Mutex
 	receivers   map[string]*receiver
-	lastApplied uint64               // this node's applied index at the previous call of update
+	lastApplied uint64               // this node's applied index at the previous call of the update method
 	peerIndexes map[string]peerIndex // by node name
 }
 
@@ -40,7 +40,8 @@ const (
 	peerIndexTTL       = 10 * time.Second // how long another node's report stays valid; longer than an election
 )
 
-// BeginTransfer records that the snapshot at index is being sent to a member. The caller must call end when the transfer is over.
+// BeginTransfer records that the snapshot at the given index is being sent to a member. The caller must call the returned
+// function when the transfer is over.
 func (r *RaftLogRetention) BeginTransfer(name string, index uint64) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,7 +52,7 @@ func (r *RaftLogRetention) BeginTransfer(name string, index uint64) (end func())
 	added := &receiver{index: index}
 	r.receivers[name] = added
 
-	// Keep the entries after a failed transfer too, because only its reply may have been lost.
+	// Keep the entries even if the transfer failed, because the snapshot may have arrived and only the reply been lost.
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -59,7 +60,7 @@ func (r *RaftLogRetention) BeginTransfer(name string, index uint64) (end func())
 	}
 }
 
-// update tracks the receivers' progress, and drops those that have caught up or stalled. Routine calls it once a second.
+// update tracks the receivers' progress, and drops those that have caught up or stalled. PeriodicTasks calls it once a second.
 func (r *RaftLogRetention) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

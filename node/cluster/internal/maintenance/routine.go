@@ -61,7 +61,7 @@ func (r *PeriodicTasks) Run() {
 	}
 }
 
-// flushRecord describes the last flush of the state that Routine has seen.
+// flushRecord describes the last flush of the state that PeriodicTasks has seen.
 type flushRecord struct {
 	at        time.Time
 	probed    time.Time // when the disk was last written, by that flush or by a probe
@@ -74,7 +74,7 @@ type flushRecord struct {
 // Under load, Pebble flushes by itself whenever a memtable is full, and such a flush resets both limits. An extra flush in
 // between would write a small table, which causes as much compaction as a full one.
 //
-// A failed flush loses nothing. After a crash, Raft only has more entries to replay.
+// A failed flush loses nothing: it only leaves more entries for Raft to replay after a crash.
 func (r *PeriodicTasks) flushIfDue(last flushRecord) flushRecord {
 	unflushed := r.Machine.UnflushedBytes()
 	if unflushed == 0 {
@@ -107,8 +107,8 @@ func (r *PeriodicTasks) newFlushRecord() flushRecord {
 	return flushRecord{at: now, probed: now, durable: durable, unflushed: r.Machine.UnflushedBytes()}
 }
 
-// checkFilesExist returns an error if the log file or the state directory is gone, for example because a disk was unmounted.
-// The node could keep writing to its open files, but would lose all of that when it exits.
+// checkFilesExist returns an error if the log file or the state directory is gone, for example because a disk was unmounted. The
+// node could keep writing to its open files, but those writes would be lost when it exits.
 //
 // The error's kind is Invalid, because a restart does not help: the node would find no data, and might start a new registry.
 func (r *PeriodicTasks) checkFilesExist() error {

@@ -17,7 +17,7 @@ type ScrubSchedule struct {
 	MaxPassPeriod time.Duration // maximum time between passes; from Period to a third of Deadline
 }
 
-// bytesPerPeriod is the state size that adds one Period to the time between passes. A smaller state is scrubbed in one go.
+// bytesPerPeriod is how much state adds one Period to the time between passes. A state smaller than that is scrubbed in one go.
 const bytesPerPeriod = 256 << 20
 
 // tick is how often the Scrubber looks for work.
@@ -42,7 +42,8 @@ func (s ScrubSchedule) stepDelay(stateBytes uint64, progress float64) time.Durat
 	return time.Duration(progress * float64(s.passPeriod(stateBytes)/2))
 }
 
-// logRetention is the age at which a Raft entry may be scrubbed. The 10% margin covers a node's startup after a period offline.
+// logRetention is the age at which a Raft entry may be scrubbed. A node that was offline for one Period needs the extra 10% to
+// start up.
 func (s ScrubSchedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
 // maxHold is the longest time that a snapshot may delay an erasure, either because it is still being read, or because its
@@ -51,7 +52,8 @@ func (s ScrubSchedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
 func (s ScrubSchedule) logRewriteInterval() time.Duration { return s.Period / 2 }
 
-// minSnapshotLifetime is how long a snapshot may live even past maxHold. Otherwise an overdue node could never use a snapshot.
+// minSnapshotLifetime is how long a snapshot may live even past maxHold. Without this minimum, a node with an overdue erasure
+// could never use a snapshot.
 func (s ScrubSchedule) minSnapshotLifetime() time.Duration { return s.Deadline / 3 }
 
 // maxClockDifference is how far in the future a stored time may plausibly be, since it may come from another node's clock.

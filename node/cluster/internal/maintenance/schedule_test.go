@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// The time between scrub passes is one Period, plus one for each full 256 MiB of state, up to MaxPassPeriod. A pass is
-// spread over half of that time. Below 256 MiB, it runs without delays.
+// The time between scrub passes is one Period, plus another Period for each full 256 MiB of state, up to MaxPassPeriod. A pass is
+// spread over half of that time. If the state is below 256 MiB, a pass runs without delays.
 func TestLargerStateIsScrubbedLessOften(t *testing.T) {
 	byDefault := ScrubSchedule{Period: time.Hour, MaxPassPeriod: 56 * time.Hour}
 	hourly := ScrubSchedule{Period: time.Hour, MaxPassPeriod: time.Hour}

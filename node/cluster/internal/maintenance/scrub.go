@@ -1,8 +1,8 @@
 package maintenance
 
 // This file removes erased data from a node's directory. An erasure deletes a record from the state, but its bytes remain in
-// three places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. Each is clean up to some
-// Raft index, and the node is clean up to the lowest of the three.
+// three places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. Each place is clean up to
+// some Raft index, and the node is clean up to the lowest of the three indexes.
 
 import (
 	"context"
@@ -72,7 +72,8 @@ func (s *Scrubber) RunLogScrub() {
 	})
 }
 
-// repeat runs job at each tick, and stores its error in fault. It logs when the job starts failing, and when it recovers.
+// repeat runs the job at each tick, and stores the job's error in the given LastError. It logs when the job starts failing, and
+// when it recovers.
 func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) error) {
 	ctx := s.Life.Context()
 	s.Life.Repeat(s.tick(), func() {
@@ -182,7 +183,8 @@ func (s *Scrubber) recordProgress(ctx context.Context) error {
 	return s.Scrubs.SetScrubbedIndex(clean) // persisted last, so that an interrupted call is repeated
 }
 
-// recorded returns the persisted index up to which all files are clean. An index past the last erasure is corrupt, and yields 0.
+// The method "recorded" returns the persisted index up to which all files are clean. If that index is past the last erasure, it
+// is corrupt, and the result is 0.
 func (s *Scrubber) recorded() uint64 {
 	index := s.Scrubs.ScrubbedIndex()
 	if index > s.State.ErasureIndex() {
@@ -210,7 +212,7 @@ func (s *Scrubber) isQueued(index uint64) bool {
 // unknown or in the future, its age is measured from when this process first saw it.
 func (s *Scrubber) OldestErasureAge() time.Duration {
 	clean := s.isClean()
-	index, at, _ := s.State.OldestErasure() // on error, at is 0, which means unknown
+	index, at, _ := s.State.OldestErasure() // on error, the time is 0, which means unknown
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -25,9 +25,9 @@ type logScrub struct {
 	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
 }
 
-// minAge returns the age at which Raft entries may be removed. That age is extended by the duration of any recent backup. The
-// first change file after a backup needs all entries since the backup's snapshot, but is written only once the backup is
-// complete.
+// minAge returns the age at which Raft entries may be removed. It adds the duration of any recent backup to the usual age. The
+// reason is that the first change file after a backup needs all entries since the backup's snapshot, but is written only once the
+// backup is complete.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
 		if snapshot.IsBackup() {
@@ -46,8 +46,8 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	return min(s.logRetention()+longest, s.maxHold())
 }
 
-// scrubOldEntries removes the entries that replication no longer needs, if the Raft log's file holds erased data. Followers keep
-// the newer entries too, because any voter may become the leader.
+// scrubOldEntries removes the entries that replication no longer needs, if the Raft log's file holds erased data. Like the
+// leader, followers keep the newer entries, because any voter may become the leader.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
 	if s.State.ErasureIndex() <= s.logCleanIndex() {
@@ -96,7 +96,8 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 	return keepFrom - 1, nil
 }
 
-// lastOlderThan returns the index of the newest entry in first..last that is at least age old, or first if there is none.
+// lastOlderThan returns the index of the newest entry in [first, last] that has at least the given age. If there is none, it
+// returns the first index.
 func (s *Scrubber) lastOlderThan(age time.Duration, first, last uint64) uint64 {
 	if last <= first {
 		return first

@@ -54,7 +54,8 @@ type stallDetector struct {
 // interval returns how often the method "hangs" must be called.
 func (d *stallDetector) interval() time.Duration { return max(d.timeout/4, 10*time.Millisecond) }
 
-// hangs reports whether the current write hangs. stalled is how long it has taken so far, or 0 if there is no write.
+// The method "hangs" reports whether the current write is hung. Its second argument is how long the write has taken so far, or 0
+// if there is no write.
 func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 	if stalled < d.interval() {
 		d.observed.Reset()
@@ -66,8 +67,8 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 }
 
 // CheckAlive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is
-// idle. It also returns nil if the state machine makes progress, or is waiting for disk space or for a snapshot's sender, because
-// a restart would not help then. If ctx ends first, it returns ctx.Err().
+// idle. It returns nil sooner if the state machine makes progress, or is waiting for disk space or for a snapshot's sender,
+// because a restart would not help then. If ctx ends first, it returns ctx.Err().
 func (w *Watchdog) CheckAlive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
