@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// POST /level raises the cluster version. The test's node already has the highest one, so every request must be
-// refused with its reason, and must leave the cluster version unchanged.
+// POST /level raises the cluster version. The test's node is already at the highest version, so every request must be refused
+// with a reason, and must leave the cluster version unchanged.
 func TestAdminRejectsInvalidClusterVersion(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
@@ -266,7 +266,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 
 		fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
 
-		// A reader that pauses for just under the limit keeps the backup going.
+		// If the reader pauses for just under the limit, the backup continues.
 		for range 3 {
 			time.Sleep(backupStallLimit - time.Second)
 			if _, err := io.CopyN(io.Discard, conn, 8<<20); err != nil {

@@ -40,8 +40,8 @@ func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 	return witnesses, strings.TrimPrefix(down.URL, "http://")
 }
 
-// A failing member check appears on the home page, in /readyz and in the metrics, and exactly once in "cluster status". Only that
-// command reveals a witness's address.
+// A member's failing check appears on the home page, in /readyz and in the metrics, and exactly once in "dcann cluster status".
+// Only that command reveals a witness's address.
 func TestMemberWarningAppearsInReadyzMetricsAndStatus(t *testing.T) {
 	t.Parallel()
 	witnesses, host := brokenWitness(t, http.StatusNotFound)

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The election timeout must be within its bounds. With 4 s, a registry would elect a leader, but no node would become ready,
-// because none could be sure that its data is at most 5 s old.
+// The election timeout must be within its bounds. With a timeout of 4 s, a registry would elect a leader, but no node would
+// become ready, because none could be sure that its data is at most 5 s old.
 func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	t.Parallel()
 	const minElectionTimeout = 50 * time.Millisecond

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The settings scrub-every and erase-within (0 if unset) determine the cluster's three erasure scrub durations. The deadline,
-// EraseWithin, must be at least three times each of the other two.
+// The settings scrub-every and erase-within (0 if unset) determine the cluster's three erasure scrub durations: two intervals and
+// a deadline. The deadline, EraseWithin, must be at least three times each interval.
 func TestErasureScrubIntervalsAreDerivedFromSettings(t *testing.T) {
 	const hour, day = time.Hour, 24 * time.Hour
 	for _, tt := range []struct {
@@ -19,13 +19,13 @@ func TestErasureScrubIntervalsAreDerivedFromSettings(t *testing.T) {
 		{0, 0, [3]time.Duration{hour, 56 * hour, 7 * day}},
 		// If only scrub-every is set, it is also the rewrite interval.
 		{hour, 0, [3]time.Duration{hour, hour, 7 * day}},
-		// A long period extends the default deadline to three periods.
+		// A long interval extends the default deadline to three intervals.
 		{30 * day, 0, [3]time.Duration{30 * day, 30 * day, 90 * day}},
-		// A short deadline shortens both periods to a third of it.
+		// A short deadline shortens both intervals to a third of the deadline.
 		{0, hour, [3]time.Duration{hour / 3, hour / 3, hour}},
 		// If both are set, the rewrite interval is a third of the deadline.
 		{2 * hour, 3 * day, [3]time.Duration{2 * hour, day, 3 * day}},
-		// The largest period is capped, so that three times it does not overflow.
+		// The largest interval is capped, so that tripling it does not overflow.
 		{math.MaxInt64, 0, [3]time.Duration{math.MaxInt64 / 3, math.MaxInt64 / 3, math.MaxInt64 - 1}},
 	} {
 		config := Config{Data: "data", ScrubEvery: tt.every, EraseWithin: tt.within}.withDefaults()

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The count metrics appear only after the first count has finished. The clock is frozen under synctest, so the age is exact.
+// The record count metrics appear only after the records have first been counted. The clock is frozen under synctest, so the
+// count's age is exact.
 func TestRecordCountMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		samples := func(counts state.RecordCounts) map[string]float64 {

@@ -117,8 +117,8 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	}
 }
 
-// If the Raft log or the accreditation key is missing, the error says so. The node must not create a new key or policy, or ask
-// for one.
+// If the Raft log or the accreditation key is missing, the error says so. The node must neither create nor ask for a new key or
+// policy.
 func TestStartFailsIfRaftLogIsMissing(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// heldAnnouncement is a slog.Handler that blocks the "ready" line until the node stops, so the node never finishes announcing
-// itself.
+// heldAnnouncement is a slog.Handler that blocks on the "ready" log line until the node stops, so the node never finishes
+// announcing that it is ready.
 type heldAnnouncement struct {
 	slog.Handler
 	stopping chan struct{}
@@ -32,8 +32,8 @@ func (h *heldAnnouncement) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, r)
 }
 
-// A load balancer relies on /readyz, which passes before the node has written its marker file and announced itself. The shutdown
-// delay must already apply then.
+// A load balancer relies on /readyz, which can pass before the node has written its marker file and logged "ready". The shutdown
+// delay must apply from the moment that /readyz passes.
 func TestShutdownDelayAppliesAsSoonAsReadyzPasses(t *testing.T) {
 	t.Parallel()
 	log := &heldAnnouncement{Handler: slog.NewTextHandler(t.Output(), nil), stopping: make(chan struct{})}

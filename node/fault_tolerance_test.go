@@ -11,10 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// There is a warning if the loss of one machine would leave no healthy majority of voters. An empty want means no warning.
+// There is a warning if the loss of one machine would leave no healthy majority of voters. An empty expected text means no
+// warning.
 func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 	t.Parallel()
-	// Each word is the host of a member, named n1, n2 and so on. ! marks one that is not healthy, and + a replica.
+	// Each word is one member's host. The members are named n1, n2 and so on. "!" marks an unhealthy member, and "+" a replica.
 	for members, want := range map[string]string{
 		"10.0.0.1 10.0.0.2 10.0.0.3":                    "",
 		"10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 !10.0.0.5": "",

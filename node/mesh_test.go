@@ -78,7 +78,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	return open("a"), open("b")
 }
 
-// connect links two nodes, so that a can call b. The function answer handles b's calls.
+// connect links two nodes, so that node a can call node b. The answer argument handles the calls that b receives.
 func connect(t *testing.T, answer peerrpc.Handler) (a, b peerrpc.Links) {
 	t.Helper()
 	pa, pb := openPeers(t)
@@ -171,7 +171,7 @@ func TestClosingPeerLinksWaitsForRunningCalls(t *testing.T) {
 	<-closed
 }
 
-// Raft must wait for the response to each message before it sends the next to that node. With its default pipelining, one
+// Raft must wait for a peer's response to each message before it sends that peer the next one. With its default pipelining, one
 // rejected message could stop replication permanently (TestRejectedAppendDoesNotStallReplication in node/cluster).
 func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	t.Parallel()
@@ -221,8 +221,8 @@ func TestRaftConnectionFromRemovedMemberIsClosed(t *testing.T) {
 	}
 }
 
-// A certificate that does not match its key must fail as Unavailable, not Invalid: systemd restarts the node only in the first
-// case.
+// A certificate that does not match its key must fail as Unavailable, not Invalid: systemd restarts the node only after
+// Unavailable.
 func TestMismatchedKeyPairIsTemporaryStartupError(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)

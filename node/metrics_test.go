@@ -153,12 +153,12 @@ func TestMetricsTable(t *testing.T) {
 // budgetMetric matches a metric in backquotes, and captures its name and its optional label and value.
 var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 
-// thousands finds the comma in a number like 4,096.
+// The thousands pattern matches the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestDocumentedLimitsMatchCode compares the table of budgets in limits.md with the constants of this package. Packages api and
-// serve have tests for the other rows. It also checks that each budget's metric exists from startup, so that an operator can set
-// up an alert on it at once.
+// TestDocumentedLimitsMatchCode compares the table of budgets in limits.md with the constants of this package. node/api and
+// internal/server have tests for the other rows. This test also checks that each budget's metric exists from startup, so that an
+// operator can set up an alert on it at once.
 func TestDocumentedLimitsMatchCode(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../docs/reference/limits.md")

@@ -279,7 +279,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 // A stopping node still completes an operation that a client is in the middle of sending.
 func TestStopFinishesRequestsInFlight(t *testing.T) {
 	t.Parallel()
-	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = waitTimeout, testkit.FreeAddress(t) }) // no other test takes the port
+	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = waitTimeout, testkit.FreeAddress(t) }) // a reserved port
 	conn, err := net.Dial("tcp", n.public.Connections().Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -305,7 +305,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 	if _, err := conn.Write(body); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := answers.ReadString('\n'); err != nil { // the empty line after 100
+	if _, err := answers.ReadString('\n'); err != nil { // the empty line after "100 Continue"
 		t.Fatal(err)
 	}
 
@@ -384,8 +384,7 @@ func TestTLSWithReload(t *testing.T) {
 		t.Errorf("serial %d after a change, want 2", got)
 	}
 
-	// A client that does not trust the certificate gets an error that says so, and not that the registry is
-	// unreachable.
+	// A client that does not trust the certificate gets an error about the certificate, not about an unreachable registry.
 	if _, err := n.client(t).Registry(t.Context()); !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("got %v, want unverifiable", err)
 	}
@@ -420,7 +419,8 @@ func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 	}
 }
 
-// Free space is logged only when it crosses the minimum of 10: here at the reading 5, and at the first reading of 30.
+// Free space is logged only when it crosses the minimum of 10. Here that happens when it falls to 5, and when it first rises to
+// 30.
 func TestLowDiskSpaceIsLoggedOnlyOnChange(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer

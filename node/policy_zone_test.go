@@ -10,7 +10,7 @@ import (
 )
 
 // If a policy lists checkpoint keys, all must be in the root zone, and one must be a current key of the log that is being
-// published. In each case, origin names that log, keys are the policy's keys, and an empty refusal means success.
+// published. Each case gives that log's origin, the policy's keys, and the expected error, which is empty for success.
 func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	t.Parallel()
 	// Checkpoint keys in the root zone. Each begins with the origin of its log.

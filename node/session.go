@@ -31,18 +31,18 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A request that arrives between two sessions (see session) waits for the next one, which usually opens within tens of
-// milliseconds. The request polls every openingPoll, for at most openingWait. After that it is refused, with retryOpening
-// as Retry-After.
+// A request that arrives between two sessions (see the session type) waits for the next one, which usually opens within tens of
+// milliseconds. The request polls every openingPoll, for at most openingWait. After that it is refused, with retryOpening as
+// Retry-After.
 const (
 	openingWait  = 2 * time.Second
 	openingPoll  = 5 * time.Millisecond
 	retryOpening = 2 * time.Second
 )
 
-// session holds the state, the cluster and the API server, which are opened and closed together. A node has one
-// session at a time. After it has installed a snapshot from another node, it closes the session and opens the next
-// one on the new state, without restarting the process.
+// session holds the state, the cluster and the API server, which are opened and closed together. A node has one session at a
+// time. After installing a snapshot from another node, the node closes its session and opens a new one on the new state, without
+// restarting the process.
 type session struct {
 	store    *state.Store
 	cluster  *cluster.Cluster
@@ -94,7 +94,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 		return err
 	}
 	if p := s.store.Policy(); p != nil {
-		// ensurePolicy checks the other settings once the node has caught up.
+		// Check only the country here. ensurePolicy checks the other settings once the node has caught up.
 		if err := checkCountry(n.config, p); err != nil {
 			return err
 		}
@@ -155,9 +155,9 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 		c.Zone = n.zone.followed
 	}
 
-	// A marker file shows that this registry has run before. A node without data then waits for another member instead of
-	// bootstrapping a second registry, and logs what to do if no member is left. That advice does not apply to a node with data,
-	// such as a restored one that waits for the others.
+	// A marker file shows that this registry has run before. If one exists, a node without data waits for another member instead
+	// of bootstrapping a second registry. It also logs advice for the case that no member is left. A node with data, such as a
+	// restored one that waits for the others, does not need that advice.
 	markers := n.existingMarkerFiles()
 	c.Founded = len(markers) > 0
 	log := n.log
@@ -336,9 +336,9 @@ func (n *Node) publicHandler() http.Handler {
 	})
 }
 
-// inSession returns a handler that serves each request with handlerFor(the current session). If there is no session, the
-// request waits up to openingWait for one, and is then passed to noSession. The request does not wait while the node is
-// waiting for other nodes, which can take long.
+// inSession returns a handler that passes each request to the handler that handlerFor returns for the current session. If there
+// is no session, the request waits up to openingWait for one, and then goes to noSession. If the node is waiting for other nodes,
+// which can take long, the request goes there at once.
 func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {

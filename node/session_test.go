@@ -14,8 +14,8 @@ import (
 )
 
 // While a node has no session (its data is not open), a request waits for up to openingWait. Probes do not wait, and no request
-// waits while the node itself is waiting for other nodes. The stub handlers respond 200 in a session and 503 without one; status
-// 0 means that neither ran.
+// waits while the node itself is waiting for other nodes. The stub handlers respond with 200 in a session, and with 503 without
+// one. Status 0 means that neither handler ran.
 func TestRequestsWaitWhileNodeOpensItsData(t *testing.T) {
 	t.Parallel()
 	others := errors.New("the other nodes")

@@ -27,8 +27,8 @@ func newcomerConfig(t *testing.T) Config {
 	return c
 }
 
-// A node that waits to join responds to probes, even after a restart. Its first run leaves an empty Raft log. If it mistook that
-// for a member's Raft log, it would wait for the other nodes before it served even /livez.
+// A node that waits to join responds to probes, even after a restart. Its first run leaves an empty Raft log. If the node took
+// that log as a sign of membership, it would wait for the other nodes before it served even /livez.
 func TestJoiningNodeRespondsToProbesAfterRestart(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
@@ -57,7 +57,7 @@ func TestJoiningNodeRespondsToProbesAfterRestart(t *testing.T) {
 			t.Errorf("%s: got status %d, want 200", wire.PathLive, status)
 		}
 
-		// Poll /readyz until it names the cause. It must never show the peer's address to the public.
+		// Poll /readyz until it names the cause. /readyz is public, so it must never show the peer's address.
 		for lastBody := ""; !strings.Contains(lastBody, "n1 (connection refused)"); {
 			status, body := get(wire.PathReady)
 			lastBody = body

@@ -31,8 +31,8 @@ func (a LookAlike) String() string {
 const (
 	maxAlike = 5 // look-alikes per entry; without a limit, n equal names would give n² results
 
-	// Two names also match if they differ in one letter, provided that their length in letters is in this range. Shorter names
-	// often differ that little by chance, and longer names would bloat the index.
+	// Two names that differ in one letter also match, if their length in letters is in this range. Shorter names are often that
+	// similar by chance, and longer names would bloat the index.
 	minNear, maxNear = 6, 40
 )
 
@@ -74,7 +74,7 @@ func plainName(name string) string {
 	return strings.Join(names.WithoutLegalForm(words), "")
 }
 
-// shapes maps Latin letters and digits that look alike to one spelling.
+// The shapes replacer maps Latin letters and digits that look alike to one spelling.
 var shapes = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
 
 // Cyrillic and Greek letters, and the Latin ones that they look like.

@@ -30,7 +30,7 @@ func TestLookAlikes(t *testing.T) {
 		"Google|G00gle":       true,
 		"Netto|Nettoo":        true,
 
-		// Other numbers, other words and short names do not match.
+		// Names with different numbers or different words do not match, and nor do short names with a typo.
 		"Firm 1|Firm 2":         false,
 		"Company 12|Company 13": false,
 		"Vault One|Vault Two":   false,

@@ -21,19 +21,19 @@ import (
 
 // Application holds the details that an organisation wants accredited. They come from its verified history.
 type Application struct {
-	Head          *registry.Operation // the newest operation, or a handed-in update
+	Head          *registry.Operation // the newest operation, or an update that the organisation handed to the operator
 	Accreditation wire.AccreditationStatus
 
 	handedIn   bool               // the registry does not have Head yet
 	updated    wire.Time          // when the registry accepted the organisation's newest operation
 	uses       []registry.Purpose // the uses that are currently accredited
-	accredited *registry.Record   // the last accredited record; nil if there is none, or if unknown is set
+	accredited *registry.Record   // the last accredited record; nil if there is none, or if it could not be fetched
 	records    []*registry.Record // all versions of the record; the last one is in force
-	unknown    error              // why accredited could not be fetched
+	unknown    error              // the error from fetching the last accredited record
 }
 
-// FetchApplication reads an organisation's application from the registry. It fails if the organisation is closed or revoked. c
-// should read linearizably.
+// FetchApplication reads an organisation's application from the registry. It fails if the organisation is closed or revoked. The
+// client should use linearizable reads.
 func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, error) {
 	asked, _, err := fetchApplication(ctx, c, id)
 	return asked, err
@@ -217,7 +217,8 @@ func epochRises(to uint64) string {
 	return fmt.Sprintf("the epoch rises to %d: the permissions that people gave to it end", to)
 }
 
-// Past explains why Details reports no change since the last accreditation. It returns "" if Details does report a change.
+// Past explains why Details shows no changes: the last accreditation is unknown, there was none, or nothing has changed since. It
+// returns "" if Details does show a change.
 func (p *Application) Past() string {
 	switch {
 	case p.unknown != nil:

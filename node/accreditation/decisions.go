@@ -63,7 +63,7 @@ func (d Decision) EndsGrants() bool {
 	return d.Verdict == Approved && d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch
 }
 
-// statement returns the status that carries out the decision on head. It never includes the note.
+// statement returns the status that applies the decision to the head operation. It never includes the note.
 func (d Decision) statement(head *registry.Operation, iat int64) registry.StatusContent {
 	s := registry.StatusContent{Sub: head.ID, Head: head.Name, Status: registry.OrgActive, Epoch: d.Epoch, Reason: d.Reason, Iat: iat}
 	if d.Verdict == Declined {
@@ -119,8 +119,8 @@ type DecisionFile struct {
 
 const fileType = "dcann-decisions"
 
-// The format versions of a DecisionFile. Version 2 is used only for a file with a handed-in update. Earlier releases must reject
-// such a file, because they would sign it with the wrong time.
+// The format versions of a DecisionFile. Version 2 is used only for a file with a handed-in update (see handed_in.go). Earlier
+// releases must reject such a file, because they would sign it with the wrong time.
 const (
 	fileVersion     = 1
 	handedInVersion = 2
@@ -273,7 +273,7 @@ func (f *DecisionFile) Describe() []string {
 }
 
 // unproved makes unverified text safe to display: it collapses white space and truncates. Otherwise a terminal could wrap padded
-// text into lines that look like the program's own.
+// text into lines that look like this program's own output.
 func unproved(text string) string {
 	text = strings.ReplaceAll(text, "\u2800", " ") // the empty Braille cell, which Unicode does not count as a space
 	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {
@@ -294,14 +294,14 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // Accreditation is unverified, so the real epoch may be lower
+	} else if d.Epoch > 1 { // d.Accreditation is unverified, so the current epoch may be lower than it says
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all
 }
 
-// Sign signs a status for each approval and each public decline. Each status is dated with the given time, except that the status
-// for a handed-in update is dated with the agreed time.
+// Sign signs a status for each approval and each public decline. Each status is dated with the given time. The status for a
+// handed-in update instead gets the update's iat, which is the time agreed with the organisation.
 func (f *DecisionFile) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,

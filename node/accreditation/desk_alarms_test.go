@@ -19,8 +19,8 @@ func TestClerkIsWarnedIfOutdatedDecisionsAreSubmitted(t *testing.T) {
 		c.update(grows, using("Age", "Location"))
 		link, _ := c.startDesk(c.url, t.TempDir())
 
-		// decide posts a verdict. An empty verdict withdraws the previous one. inFile is whether the page must warn that a
-		// downloaded file still approves the applicant.
+		// The decide function posts a verdict. An empty verdict withdraws the previous one. inFile says whether the page must
+		// warn that a downloaded file still approves the applicant.
 		decide := func(id registry.ID, verdict string, inFile bool) {
 			t.Helper()
 			page, form := fillIn(t, link, id, verdict, "fraud")
@@ -56,7 +56,7 @@ func TestClerkIsWarnedIfOutdatedDecisionsAreSubmitted(t *testing.T) {
 		browse(t, link, nil, 200, "Declined (1)")
 		browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
 
-		// An alert ends when the clerk approves the company, or when it is suspended.
+		// An alert ends when the clerk approves the company, or when the company is suspended.
 		c.update(fraud, using("Age", "Location")) // a new application does not end the alert
 		decide(fraud, "approved", false)
 		decide(fraud, "declined", false)

@@ -68,20 +68,22 @@ func TestClerkPageCachesOrganisationList(t *testing.T) {
 		page, form := fillIn(t, link, first, "declined", "unknown")
 		browse(t, page, form, 200, "Declined (1)")
 
-		// Two look-alikes apply after the list was read. Once one is approved, the other's page shows a warning about it.
+		// Two look-alikes apply after the list was read. Once the first is approved, the second's page warns that it resembles
+		// the first.
 		bank := c.apply("Sparkasse")
 		imitator := c.apply("Sparkase")
 		page, form = fillIn(t, link, bank, "approved", "")
 		browse(t, page, form, 200, "Approved (1)")
 		browse(t, link+"application?id="+string(imitator), nil, 200, "<bdi>Sparkasse</bdi></a>, which is pending")
 
-		// A renamed application replaces its row, and its former name stops causing look-alike warnings.
+		// When an applicant is renamed, its row is updated, and its former name stops causing look-alike warnings.
 		c.update(bank, named("Falcon"))
 		browse(t, link+"application?id="+string(bank), nil, 200, "Changed since your decision")
 		expectNoText(t, browse(t, link, nil, 200, "To review (2)"), "Look-alike", "Sparkasse")
 		list.expectScans(t, "after views and decisions", 1)
 
-		// An idle page starts no scan. The next page view waits for a new list, because this registry's scans are fast.
+		// No scan starts while nobody views the page. The next page view waits for a new list, because this registry's scans are
+		// fast.
 		c.apply("Tea Shop")
 		time.Sleep(70 * time.Second)
 		list.expectScans(t, "while idle", 1)
@@ -113,7 +115,7 @@ func TestOnlyRefreshAndDownloadWaitForSlowScan(t *testing.T) {
 		link, _ := c.startDesk(list.url, t.TempDir())
 		browse(t, link, nil, 200, "To review (15)")
 
-		// The list is cached for ten times the duration of its scan, which took 9 seconds.
+		// The list is cached for ten times as long as its scan took. The last scan took 9 seconds.
 		time.Sleep(70 * time.Second)
 		browse(t, link, nil, 200, "This list is 1 minute old")
 		list.expectScans(t, "within 90 seconds", 1)
@@ -130,7 +132,7 @@ func TestOnlyRefreshAndDownloadWaitForSlowScan(t *testing.T) {
 			t.Errorf("the clerk has waited %v of virtual time for a scan, want no wait", waited)
 		}
 
-		// An application that is opened near the end of the scan stays in the list, even if the scan has missed it.
+		// If the clerk opens an application near the end of the scan, it stays in the list, even if the scan has missed it.
 		time.Sleep(55 * time.Second)
 		late := c.apply("Latecomer")
 		browse(t, link+"application?id="+string(late), nil, 200, "Latecomer")

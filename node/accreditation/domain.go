@@ -44,7 +44,7 @@ const (
 	NoDomain           = "no-domain"
 )
 
-// DomainCheck is the result of checking that an organisation's domain lists it in its verification file.
+// DomainCheck is the result of checking that the verification file on an organisation's domain lists the organisation.
 type DomainCheck struct {
 	Result  string `json:"result"`
 	Detail  string `json:"detail,omitzero"`  // why the domain is not confirmed
@@ -85,8 +85,8 @@ func NewDomainChecker(env DomainOptions) *DomainChecker { return &DomainChecker{
 // domainsAtOnce is the number of domains that Check queries concurrently.
 const domainsAtOnce = 32
 
-// Check checks the entries' domains in order, and queries each domain only once. It calls found with each result, one call at a
-// time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
+// Check checks the entries' domains in order, and queries each domain only once. It passes each result to the found callback, one
+// call at a time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
 func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, found func(*Entry, DomainCheck)) {
 	sharing := map[string][]*Entry{}
 	for _, e := range entries {
@@ -124,8 +124,7 @@ func (d *DomainChecker) CheckAndStoreResults(ctx context.Context, entries ...*En
 }
 
 func (d *DomainChecker) read(ctx context.Context, id registry.ID, url string) (domainFile, error) {
-	// For the registry, --ca replaces the system's CAs, but a domain's certificate may come from either. --insecure does not
-	// apply.
+	// When connecting to the registry, --ca replaces the system's CAs. Here, both are trusted. --insecure does not apply.
 	saved, err := fetchDomainFile(ctx, d.env, id, url, nil)
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && d.env.Roots != nil {
 		saved, err = fetchDomainFile(ctx, d.env, id, url, &tls.Config{RootCAs: d.env.Roots})

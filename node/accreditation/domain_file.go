@@ -57,7 +57,7 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 	return f, nil
 }
 
-// check returns the result for one organisation. unread is the error from reading the file, or nil.
+// check returns the result for one organisation. The unread argument is the error from reading the file, or nil.
 func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck {
 	c := DomainCheck{Result: DomainNotConfirmed, Detail: url + " does not confirm it: "}
 	switch {

@@ -19,7 +19,7 @@ func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 	const other = "did:dcann:xz:bciqhs6ysfyjd6fpuwjar7isdx2haihysed552silqwajyvowcbtm53a"
 
-	// wide is the file in UTF-16, with a byte order mark.
+	// The same file in UTF-16, with a byte order mark.
 	wide := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(id + "\r\n")) {
 		wide = append(wide, byte(unit), byte(unit>>8))
@@ -73,7 +73,7 @@ func TestDomainFileContact(t *testing.T) {
 		"contact: a@b.example\nID":                     "a@b.example",
 		"ID\r\n Contact:mailto:a@b.example # Anna\r\n": "a@b.example",
 		"ID\ncontact: +33 1 23\ncontact: second":       "+33 1 23",
-		// A contact is dropped if it has a control character, is too long, or the file does not list the applicant.
+		// A contact is dropped if it has a control character or is too long, or if the file does not list the applicant.
 		"ID\ncontact: a\x1b[2Jb":                   "",
 		"ID\ncontact: " + strings.Repeat("a", 300): "",
 		"contact: owner@b.example":                 "", // does not list the applicant

@@ -203,7 +203,7 @@ func (c *country) history(id registry.ID) *registry.Replay {
 	return history
 }
 
-// signUpdate signs an update that is dated delay from now. It does not submit the update.
+// signUpdate signs an update that is dated in the future by the given delay. It does not submit the update.
 func (c *country) signUpdate(id registry.ID, delay time.Duration, edit edit) *registry.Operation {
 	c.t.Helper()
 	draft := wallet.Update(c.history(id))
@@ -265,7 +265,7 @@ func (c *country) sign(saved []byte) *accreditation.DecisionFile {
 	return f
 }
 
-// sending is the result of File.Send.
+// sending is the result of DecisionFile.Send.
 type sending struct {
 	said     string // the progress messages
 	outcomes string // one line "RESULT NAME DETAIL" per outcome

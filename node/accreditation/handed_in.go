@@ -105,8 +105,8 @@ func (f *DecisionFile) UpdateSendWindow() (at, until time.Time, ok bool) {
 
 // awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
-// The registry would accept the approval a few minutes early. However, a status that is dated in the future prevents the operator
-// from suspending the organisation until that time.
+// The registry would accept the approval a few minutes early. But the status would then be dated in the future, and the operator
+// could not suspend the organisation before that date.
 func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
 	say func(format string, args ...any)) error {
 	update := f.handedIn()
@@ -115,7 +115,7 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	}
 
 	at := agreedTime(update)
-	if walletdir.RetiresKey(update.Content) { // must not arrive early, and the registry reports its time in whole seconds
+	if walletdir.RetiresKey(update.Content) { // such an update must not arrive early, and the registry's time has only whole seconds
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {
@@ -153,7 +153,7 @@ func checkRegistryAccepts(ctx context.Context, c *client.Client, status *registr
 	return nil
 }
 
-// sleepUntil waits until registryTime has reached at.
+// sleepUntil waits until registryTime has reached the given time.
 func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 	for {
 		left := at.Sub(registryTime(c))

@@ -40,7 +40,7 @@ func TestPresignedUpdateIsSentWithApprovalOnTime(t *testing.T) {
 		signed := c.approveUpdate(c.signUpdate(id, 12*time.Minute, named("Harbour")))
 		c.expectShown(id, "Vault: active, epoch 1")
 
-		// The only write must be the update with its approval, at the agreed time. The proxy drops its response.
+		// The only write must be the update with its approval, at the agreed time. The proxy drops the response to that write.
 		lossy := c.losingResponses(func(r *http.Request) {
 			if r.URL.Path != wire.PathApprovals || time.Now().Before(agreed) {
 				t.Errorf("POST %s at %v, want the approval at %v", r.URL.Path, time.Now(), agreed)

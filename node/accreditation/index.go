@@ -12,8 +12,8 @@ import (
 // LookAlikeIndex finds organisations with a similar name or the same LEI. It is immutable.
 type LookAlikeIndex struct {
 	listed   keyTable
-	newer    keyTable             // see WithOverrides
-	replaced map[registry.ID]bool // the organisations in newer
+	newer    keyTable             // the entries passed to WithOverrides
+	replaced map[registry.ID]bool // the organisations that those entries override
 }
 
 // NewLookAlikeIndex indexes the entries. Lookups return applicants last, so that a flood of applications cannot hide the

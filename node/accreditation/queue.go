@@ -168,8 +168,8 @@ func OldestFirst(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 
-// PendingEntries returns the entries that await a decision, oldest first, and fills in their look-alikes. all must be the result of
-// ListOrganisations.
+// PendingEntries returns the entries that await a decision, oldest first, and fills in their look-alikes. The argument must be
+// the result of ListOrganisations.
 func (x LookAlikeIndex) PendingEntries(all []*Entry) (waiting []*Entry) {
 	for _, e := range all {
 		if e.Waits != "" {
@@ -186,8 +186,8 @@ const (
 	DecisionColumn = "decision" // a Verdict, or empty; only "dcann org desk" writes this column
 )
 
-// WriteCSV writes entries as CSV for a spreadsheet. added names extra columns. more returns an entry's cells for those columns,
-// and can be nil.
+// WriteCSV writes entries as CSV for a spreadsheet. The added argument lists the names of extra columns. The more callback
+// returns an entry's cells for those columns, and can be nil.
 func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) []string) error {
 	if _, err := io.WriteString(w, table.BOM); err != nil {
 		return err

@@ -44,10 +44,10 @@ func (o *Outcome) Fail(err error) {
 // sentAtOnce is the number of statuses that are sent concurrently, so that the registry can batch their disk writes.
 const sentAtOnce = 8
 
-// Send submits the statuses of a signed file, and is safe to repeat. c must read linearizably.
+// Send submits the statuses of a signed file, and is safe to repeat. The client must use linearizable reads.
 //
-// For a handed-in update, Send first waits until the agreed time, and announces the wait through say. It passes each failed
-// status's iat and error to explain, which can add advice.
+// For a handed-in update, Send first waits until the agreed time, and announces the wait through the say callback. For each
+// status that fails, it passes the iat and the error to the explain callback, which can add advice.
 func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
@@ -87,7 +87,7 @@ func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(form
 				o.Result = string(Declined)
 			}
 			if o.Result == NoResponse {
-				return err // cancel the rest, which would wait just as long
+				return err // cancel the other submissions, which would wait just as long
 			}
 			return nil
 		})
@@ -121,11 +121,11 @@ func (f *DecisionFile) send(ctx context.Context, c *client.Client, i int, status
 	return Accredited, err
 }
 
-// check returns an error if the organisation has changed since the operator reviewed it. done is true if the status is already in
-// force. head is the operation that the status refers to.
+// check returns an error if the organisation has changed since the operator reviewed it. The done result is true if the status is
+// already in force. head is the operation that the status refers to.
 //
-// The registry's own rule is weaker. It accepts a status for an earlier operation with the same identity, and a status that lifts
-// a suspension which the operator never saw.
+// The registry's own check is weaker. It accepts a status for an earlier operation with the same identity. It also accepts a
+// status that lifts a suspension which the operator never saw.
 func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Operation,
 	status *registry.StatusStatement) (done bool, _ error) {
 	now, err := c.Record(ctx, status.Sub)
@@ -146,8 +146,8 @@ func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Op
 		return true, nil
 	}
 
-	// If somebody has submitted the handed-in update by itself, the organisation has become pending. The status is still wanted,
-	// because it ends that outage.
+	// If somebody has submitted the handed-in update without its approval, the organisation has become pending. The status must
+	// still be sent, because it makes the organisation active again.
 	sentAlone := d.HandedIn && isHead && orgStatus.Status == registry.OrgPending && orgStatus.Epoch == d.Accreditation.Epoch
 	if *orgStatus != d.Accreditation && !sentAlone {
 		return false, fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",

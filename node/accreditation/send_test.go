@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// losingResponses returns a client whose writes reach the registry, but get no response. It calls seen with each write.
+// losingResponses returns a client whose writes reach the registry, but get no response. It passes each write request to the seen
+// callback.
 func (c *country) losingResponses(seen func(*http.Request)) *client.Client {
 	proxy := c.newProxy()
 	server := memnet.Serve(c.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

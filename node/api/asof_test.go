@@ -38,7 +38,7 @@ func TestReadResponseIncludesStaleness(t *testing.T) {
 		}
 
 		did := string(p.id)
-		absent := registry.ID(did[:len(did)-2] + "aa") // "a" is always canonical as the last letter
+		absent := registry.ID(did[:len(did)-2] + "aa") // ending in "a" keeps the base32 encoding canonical
 		if absent == p.id {
 			absent = registry.ID(did[:len(did)-2] + "ba")
 		}
@@ -88,7 +88,7 @@ func TestReadResponseIncludesStaleness(t *testing.T) {
 			}
 		}
 		cl.staleness = nil
-		expectStaleness(f.get(wire.RecordPath(p.id)), "0") // a sole voter is never stale
+		expectStaleness(f.get(wire.RecordPath(p.id)), "0") // the only voter in a cluster is never stale
 	})
 }
 
@@ -170,7 +170,7 @@ func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 		}
 
 		// The stubbed cluster reports the index 1<<40, far ahead of this node. The batch's second line is invalid, so it gets no
-		// index. known is whether the operation had been accepted before.
+		// index. The known variable says whether the operation had been accepted before.
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
 			status := http.StatusCreated
@@ -265,8 +265,7 @@ func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	})
 }
 
-// TestUnavailableHasRetryAfter checks that every 503 has Retry-After, and that every wait for the cluster has a
-// limit.
+// TestUnavailableHasRetryAfter checks that every 503 has Retry-After, and that every wait for the cluster has a timeout.
 func TestUnavailableHasRetryAfter(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

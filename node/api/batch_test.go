@@ -45,7 +45,8 @@ func TestResolveBatch(t *testing.T) {
 		deactivated, _ := f.passport()
 		deactivated.deactivate()
 
-		// The prefix "did:dcann:", the country and a colon take 13 characters. The next 4 name the encoding and the hash.
+		// The prefix "did:dcann:", the country and a colon take 13 characters. The next 4 characters identify the encoding and
+		// the hash function.
 		foreign := "did:dcann:de:" + string(known[0][13:])
 		unknown := string(known[0][:17]) + strings.Repeat("a", 52)
 
@@ -108,7 +109,7 @@ func TestResolveBatch(t *testing.T) {
 			}
 		}
 
-		// The record has the same text as when it is read alone.
+		// The record's text is the same as in a single lookup.
 		single := f.get(wire.RecordPath(known[0])).want(t, 200)
 		if first, _, _ := bytes.Cut(a.body, []byte("\n")); string(first) != `{"id":"`+string(known[0])+`","status":200,"record":`+string(single.body)+`}` {
 			t.Errorf("the first line is %s, want the record %s", first, single.body)
@@ -165,7 +166,7 @@ func TestOperationBatch(t *testing.T) {
 			want = append(want, status)
 		}
 
-		// next signs the next operation of passport i, without submitting it.
+		// The next function signs passport i's next operation, without submitting it.
 		next := func(i int, change func(*registry.Content)) *registry.Operation {
 			p := parties[i]
 			op := p.sign(change)
@@ -184,7 +185,7 @@ func TestOperationBatch(t *testing.T) {
 					add(i, 201, next(i, nil))
 				}
 			}
-			if round == 1 { // lines without an identifier affect no others
+			if round == 1 { // a line without an identifier affects no other line
 				body.WriteString("\"hello\"\nhello\n\n{}\r\n")
 				want = append(want, 400, 400, 400)
 				owner = append(owner, -1, -1, -1)
@@ -284,7 +285,7 @@ func TestOperationBatchLimits(t *testing.T) {
 	})
 }
 
-// endlessBody is a request body that repeats unit forever.
+// endlessBody is a request body that repeats the same bytes forever.
 type endlessBody struct {
 	unit []byte
 	at   int

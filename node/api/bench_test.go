@@ -105,7 +105,7 @@ func (c *wireClient) chunks() (total int, err error) {
 }
 
 // rate measures the throughput of the server at address in two ways: in requests per second, and in requests per second of this
-// process's CPU time. The latter does not depend on other load on the machine. pick chooses the next request.
+// process's CPU time. The latter does not depend on other load on the machine. The pick callback chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)
@@ -165,8 +165,8 @@ func median(list []float64) float64 {
 	return list[len(list)/2]
 }
 
-// bareServer starts the benchmarks' baseline, and returns its address. It is an echo server that responds to every request with
-// the body and headers of sample, without any lookup.
+// bareServer starts the benchmarks' baseline, and returns its address. It uses the Echo framework, and responds to every request
+// with the sample's body and headers, without any lookup.
 func bareServer(b testing.TB, sample answer, config *http.Server) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -257,7 +257,7 @@ func signCreate(f *fixture, provider *party) *registry.Operation {
 	return p.sign(nil, d)
 }
 
-// requests returns a raw GET request for each identifier. format is the path.
+// requests returns a raw GET request for each identifier. format is the format string for the path.
 func requests(format string, ids []registry.ID) [][]byte {
 	out := make([][]byte, len(ids))
 	for i, id := range ids {
@@ -372,7 +372,7 @@ func (d *discard) Header() http.Header         { return d.header }
 func (d *discard) WriteHeader(int)             {}
 func (d *discard) Write(p []byte) (int, error) { return len(p), nil }
 
-// BenchmarkHandler measures, without HTTP, the cost that the hot path adds to the echo framework.
+// BenchmarkHandler measures, without HTTP, the cost that the hot path adds to the Echo framework.
 func BenchmarkHandler(b *testing.B) {
 	f := newFixture(b, fixtureOptions{})
 	holder, _, _ := f.passportWithProvider("https://vault.example/")

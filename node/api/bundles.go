@@ -139,7 +139,7 @@ func (s proofHandlers) renderBundles(
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, lookup.EntriesPerPageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof failed or needs over EntriesPerPageStep entries, so the client must request it separately
+		case b == nil: // the proof failed or is too long (EntriesPerPageStep); the client must request it separately
 			line = []byte("{}")
 			read += lookup.EntriesPerPageStep
 		case b.Record == nil: // the policy

@@ -58,7 +58,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 			}
 		}
 
-		// The same holds for a change of the provider's status.
+		// A change of the provider's status must also show at once.
 		for _, c := range []struct {
 			status registry.OrgStatus
 			shown  bool

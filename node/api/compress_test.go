@@ -67,7 +67,7 @@ func TestLongResponsesAreCompressed(t *testing.T) {
 		}
 
 		known := bytes.Repeat(fmt.Appendf(nil, "%q\n", holder.sign(nil).Bytes()), 20)
-		f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // so that all later posts get the same results
+		f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // submit once, so that all later posts get the same results
 
 		// A seal between two requests raises the applied index, so the comparison ignores the index.
 		index := regexp.MustCompile(`"index":\d+`)
@@ -140,7 +140,7 @@ func TestEachContentEncodingHasItsOwnETag(t *testing.T) {
 	})
 }
 
-// Some responses are never compressed: short responses, errors, live events, and records and DID documents, which are cached
+// Short responses, errors and live events are never compressed. Nor are records and DID documents, because they are cached
 // exactly as they are sent.
 func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()

@@ -132,11 +132,11 @@ func (c *contract) check(a answer) error {
 }
 
 // checkCaching checks two rules that openapi.yaml sets for all responses. Only a response with an ETag may be cached. If an
-// operation's successful response has a Vary header, its errors must have one too.
+// operation's successful response has a Vary header, the operation's error responses must have one too.
 func (op *operation) checkCaching(a answer) (err error) {
 	tag := a.Header.Get("Etag")
 	cacheControl := a.Header.Get("Cache-Control")
-	if (tag != "") != (cacheControl == "public, no-cache") && cacheControl != "" { // tiles have a lifetime instead
+	if (tag != "") != (cacheControl == "public, no-cache") && cacheControl != "" { // tiles have a cache lifetime instead
 		err = fmt.Errorf("ETag %q with Cache-Control %q", tag, cacheControl)
 	}
 	_, varies := op.responses[http.StatusOK].headers["Vary"]

@@ -68,7 +68,7 @@ type specNode struct {
 	value   any
 }
 
-// at returns the node of a member or an array element. It follows references on the way.
+// at returns the node of a nested member or array element. It follows each $ref on the way.
 func (p specNode) at(names ...string) specNode {
 	for _, name := range names {
 		p = p.resolved()

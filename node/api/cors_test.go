@@ -41,8 +41,8 @@ func (c *sharedCache) get(origin string) http.Header {
 	return c.stored
 }
 
-// A lookup response lists its CORS-exposed headers only if it may reach a browser. A browser must be able to read those headers
-// even if a different client filled the shared cache.
+// A lookup response has Access-Control-Expose-Headers only if it may reach a browser. A browser must be able to read the exposed
+// headers even if a different client filled the shared cache.
 func TestBrowserCanReadHeadersBehindSharedCache(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

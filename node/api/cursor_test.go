@@ -94,8 +94,9 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	}
 }
 
-// A min_index has the form TIMELINE.INDEX. A value from an earlier timeline is rejected if the restore lost its index, which is
-// true of every index after 20. The table maps each value to the one that the error suggests, or to "" if it is accepted.
+// A min_index has the form TIMELINE.INDEX. A value from an earlier timeline is rejected if the restore lost its index. Here,
+// every index after 20 was lost. The table maps each value to the replacement that the error suggests, or to "" if the value is
+// accepted.
 func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	for index, suggested := range map[string]string{
@@ -228,7 +229,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 
 	server := httptest.NewServer(serving.HTTPServer(s.Echo, s.Log).Handler)
 	defer func() {
-		s.Close() // ends the streams, for which server.Close waits
+		s.Close() // ends the streams; otherwise server.Close would wait for them
 		server.Close()
 	}()
 

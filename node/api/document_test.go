@@ -60,8 +60,8 @@ func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 			b.home.get(before)
 		}
 
-		// One update retires a key now, retires another as of a second ago, and removes the third. Keys[0] is sign-1,
-		// which the fixture gives to every provider.
+		// One update retires the first key now, retires the second with a time one second in the past, and removes the third.
+		// Keys[0] is sign-1, which the fixture gives to every provider.
 		now := time.Now()
 		retired, theft := now.Unix(), now.Unix()-1
 		vault.record.Keys[1].Retired = &retired

@@ -24,7 +24,7 @@ import (
 // eventPage is a run of rendered events. It is immutable, so any number of streams can write it.
 type eventPage struct {
 	text  []byte
-	next  wire.Cursor   // the next page begins after this entry, which may be a skipped seal
+	next  wire.Cursor   // the next page begins after this cursor, which may point to a skipped seal
 	count int           // the number of events
 	more  bool          // the page is full, so the log may have more events
 	end   uint64        // the end of the log when the page was rendered
@@ -35,13 +35,13 @@ type eventPage struct {
 // few render it. It is safe for concurrent use.
 type eventPages struct {
 	mu    sync.Mutex
-	from  renderVersion // the version in which all cached pages were rendered
+	from  renderVersion // the renderVersion of all cached pages
 	pages map[eventKey]*eventPage
 }
 
-// renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. erasure rises
-// when a record is erased, which may remove content from its events. timelineNumber rises with a restore from a backup, and is
-// part of each event's cursor.
+// renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. Its erasure
+// field rises when a record is erased, which may remove content from the record's events. Its timelineNumber rises with a restore
+// from a backup, and is part of each event's cursor.
 type renderVersion struct{ erasure, timelineNumber uint64 }
 
 func (a renderVersion) before(b renderVersion) bool {
@@ -61,8 +61,8 @@ func (want *eventQuery) hasLimit() bool { return want.limit != math.MaxInt }
 // maxEventPages is the number of cached pages. Each page holds at most eventBytes, plus one event.
 const maxEventPages = 128
 
-// get returns the cached page for want, or nil. now is the current renderVersion, and end is the end of the log. A page that is
-// not full is valid only until the log grows. A query with a limit never uses the cache.
+// get returns the cached page for a query, or nil. The caller passes the current renderVersion and the log's end position. A page
+// that is not full is valid only until the log grows. A query with a limit never uses the cache.
 func (p *eventPages) get(now renderVersion, end uint64, want *eventQuery) *eventPage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,7 +76,7 @@ func (p *eventPages) get(now renderVersion, end uint64, want *eventQuery) *event
 	return nil
 }
 
-// put caches a page. from is the renderVersion that was read before rendering began.
+// put caches a page. The renderVersion must have been read before rendering began.
 func (p *eventPages) put(from renderVersion, want *eventQuery, page *eventPage) {
 	if want.hasLimit() {
 		return
@@ -94,7 +94,7 @@ func (p *eventPages) put(from renderVersion, want *eventQuery, page *eventPage) 
 	p.pages[want.key()] = page
 }
 
-// cachedPage returns the page for want if another stream has rendered it, and otherwise nil.
+// cachedPage returns the query's page if another stream has rendered it, and otherwise nil.
 func (s *eventHandlers) cachedPage(want *eventQuery) *eventPage {
 	return s.pageCache.get(s.renderVersion(), s.state.NextPosition(), want)
 }
@@ -103,8 +103,8 @@ func (s *eventHandlers) renderVersion() renderVersion {
 	return renderVersion{s.state.ErasureIndex(), s.state.Timelines().Current().Number}
 }
 
-// renderEvents renders the next page for want. The caller must have acquired the semaphore renderTokens, and renderEvents
-// releases it. If the machine is overloaded, renderEvents pauses before the release, in proportion to the rendering time.
+// renderEvents renders the query's next page. The caller must have acquired the renderTokens semaphore, and renderEvents releases
+// it. If the machine is overloaded, renderEvents pauses before the release, in proportion to the rendering time.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
 		<-s.renderTokens
@@ -115,7 +115,7 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	from := s.renderVersion()
 	end := s.state.NextPosition()
 	if page := s.cachedPage(want); page != nil {
-		s.Throttle.PauseAfter(began.Add(-page.took)) // sending a page costs about as much as rendering it
+		s.Throttle.PauseAfter(began.Add(-page.took)) // count the time twice: sending a page costs about as much as rendering it
 		return page, nil
 	}
 

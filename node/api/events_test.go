@@ -31,7 +31,7 @@ type eventReader struct {
 	ended  chan struct{}
 }
 
-// followEvents opens a stream of events. header alternates names and values.
+// followEvents opens a stream of events. The header arguments are alternating names and values.
 func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	f.Helper()
 	ctx, cancel := context.WithCancel(f.Context())
@@ -375,7 +375,7 @@ func TestConcurrentEventStreamsAreLimited(t *testing.T) {
 	})
 }
 
-// passports creates many passports without strands.
+// passports creates the given number of passports, without strands.
 func (f *fixture) passports(many int) {
 	f.Helper()
 	var body []byte
@@ -437,7 +437,7 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 		})
 
 		for range streams {
-			// A limit bypasses the page cache, so each stream renders its own page (see eventPages.get).
+			// A query with a limit bypasses the page cache, so each stream renders its own page (see eventPages.get).
 			r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
 			r.RemoteAddr = "127.0.0.1:1" // loopback is exempt from the per-address limit
 			running.Go(func() { f.Handler().ServeHTTP(lineCounter{http.Header{}, &lines}, r) })
@@ -454,8 +454,8 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	})
 }
 
-// Close must also end a stream that is so far behind that it never waits for new events. A client without follow must get a read
-// error, because a clean end would imply that it has received all events.
+// Close must also end a stream that is so far behind that it never waits for new events. A client that does not follow the log
+// must get a read error, because a clean end would imply that it has received all events.
 func TestCloseEndsLaggingEventStream(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -40,8 +40,8 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.Freshness) (looku
 
 // bounded returns the freshness headers for a bounded read, or rejects the read.
 //
-// The cluster checks the data's age first. But the clock may jump, or the process may be paused, before the age is read again for
-// the header. That second reading is therefore checked too, so that the header never shows an age above the bound.
+// The data's age is read twice: for the cluster's check, and then for the header. The clock may jump in between, or the process
+// may be paused. So the second reading is checked too, and the header never shows an age above the bound.
 func (s *localState) bounded() (lookup.AsOf, error) {
 	if err := s.cluster.CheckBoundedRead(); err != nil {
 		return lookup.AsOf{}, err
@@ -72,8 +72,8 @@ func (s *localState) justStarted() bool {
 	return !heard
 }
 
-// waitIndex waits until this node has applied min_index. It fails early if a bounded read would be refused anyway.
-// ReadBarrier repeats that check afterwards, because this node may lose its leader during the wait.
+// waitIndex waits until this node has applied min_index. It fails early if the node is too stale for a bounded read. ReadBarrier
+// repeats that check afterwards, because this node may lose its leader during the wait.
 func (s *localState) waitIndex(ctx context.Context, f lookup.Freshness) error {
 	check := func() error { return validateMinIndex(s.state.Timelines(), f.MinIndex) }
 	if err := s.checkCaughtUp(ctx, check); err != nil {

@@ -195,7 +195,8 @@ type answer struct {
 	body []byte
 }
 
-// do sends a request, checks the response against openapi.yaml, and returns it. header alternates names and values.
+// do sends a request, checks the response against openapi.yaml, and returns it. The header arguments are alternating names and
+// values.
 func (f *fixture) do(method, path string, body []byte, header ...string) answer {
 	f.Helper()
 	a, err := f.exchange(method, path, body, headerOf(header))
@@ -394,7 +395,7 @@ func (f *fixture) organisation(name string, endpoints ...string) *party {
 	return p
 }
 
-// accredit gives p a status of epoch 1.
+// accredit sets p's accreditation status, with epoch 1.
 func (p *party) accredit(status registry.OrgStatus) wire.Submitted {
 	p.f.Helper()
 	msg, err := registry.StatusContent{Sub: p.id, Head: p.head, Status: status, Epoch: 1, Iat: time.Now().Unix()}.Sign(p.f.accreditation)

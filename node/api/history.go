@@ -55,8 +55,8 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 	return after, limit, err
 }
 
-// renderHistory writes wire.History: the operations whose sequence number is above *after, or all if after is nil. It reads
-// p.NextStepSize() operations at a time, until the page is full.
+// renderHistory writes a wire.History with the operations whose sequence number is greater than *after. A nil pointer selects all
+// operations. It reads p.NextStepSize() operations at a time, until the page is full.
 func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id registry.ID, after *uint64) error {
 	p.Body = append(p.Body, `{"operations":[`...)
 	more := true

@@ -21,7 +21,7 @@ import (
 
 func jwksPath(id registry.ID) string { return wire.RecordPath(id) + wire.SuffixJWKS }
 
-// wantKeys parses a JWK Set with an independent library, and checks that it has exactly these keys of owner.
+// wantKeys parses a JWK Set with an independent library, and checks that it has exactly the given keys, which belong to owner.
 func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	t.Helper()
 	var set jose.JSONWebKeySet
@@ -57,7 +57,7 @@ func TestJWKSetContainsOnlyActiveSigningKeys(t *testing.T) {
 			wantKeys(t, b.askResolver(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
 		}
 
-		// retire retires the key at index, backdated by ago seconds.
+		// The retire function retires the key at index, and backdates the retirement by the given number of seconds.
 		retire := func(p *party, index int, ago int64) {
 			p.update(func(r *registry.Record) { r.Keys[index].Retired = new(time.Now().Unix() - ago) })
 		}

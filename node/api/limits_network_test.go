@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// createFrom creates a passport from an address, and reports whether the limit allowed it. It sends the operation twice, because
-// a duplicate must not count towards the limit.
+// createFrom creates a passport from the given client address, and reports whether the limit allowed it. It sends the operation
+// twice, to check that a duplicate does not count towards the limit.
 func (f *fixture) createFrom(address string) bool {
 	key := testkit.Key()
 	p := &party{f: f, rotation: []jws.PrivateKey{key}}

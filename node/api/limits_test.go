@@ -181,8 +181,8 @@ func TestQuotaErrorOutranksBorderlineIssueTime(t *testing.T) {
 
 		f.passport() // uses up the limit
 
-		// skew is the error that the policy allows in iat. maxClockSkew is the extra margin for differences between the nodes'
-		// clocks.
+		// skew is the clock difference that the policy tolerates in iat. maxClockSkew is the extra margin for differences between
+		// the nodes' clocks.
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
 		for _, tt := range []struct {
 			what   string

@@ -64,8 +64,8 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	})
 }
 
-// The published openapi.yaml allows unknown JSON members, so that clients keep working when members are added. The tests'
-// validation must reject them.
+// The published openapi.yaml allows unknown JSON members, so that clients keep working when members are added. But the validation
+// in these tests must reject unknown members.
 func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

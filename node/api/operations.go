@@ -75,8 +75,8 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	}
 }
 
-// submitSigned submits a signed object that comes without a bundle. how.Type is the media type that the HTTP request must have.
-// how.Typ is the "typ" in the object's JWS header, and selects the command for the state machine.
+// submitSigned submits a signed object that comes without a bundle. Submission.Type is the media type that the HTTP request must
+// have. Submission.Typ is the "typ" in the object's JWS header, and selects the command for the state machine.
 func (s *writeHandlers) submitSigned(c *echo.Context, how wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
 	if err != nil {
@@ -171,15 +171,16 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 // The result is not always limitErr (429). The API checks the limit last, so a creation that is invalid, or that repeats an
 // earlier one, must get its usual response. Only a creation that would succeed gets limitErr.
 //
-// Submitting the operation to find out would create the record. This node therefore predicts the leader's result from its own
-// state. It first catches up with the leader, because a lagging node could wrongly reject the operation.
+// The node cannot submit the operation to see whether it succeeds, because that would create the record. So it predicts the
+// leader's result from its own state. It first catches up with the leader, because a lagging node could wrongly reject the
+// operation.
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
 
-	// The result also depends on the leader's clock, because the operation's signing time (iat) must be close to it. passes
-	// reports whether a leader with the given clock would accept the operation.
+	// The result also depends on the leader's clock, because the operation's signing time (iat) must be close to it. The passes
+	// function reports whether a leader with the given clock would accept the operation.
 	passes := func(clock registry.Millis) bool {
 		_, _, err := s.state.Check(op, clock)
 		return err == nil
@@ -207,7 +208,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 // maxClockSkew is the largest difference that overLimit assumes between the leader's clock and this node's.
 const maxClockSkew = time.Minute
 
-// submitted sends the response for a signed object that was accepted, now (201) or earlier (200).
+// submitted sends the response for an accepted signed object: 201 if it is new, and 200 if it was accepted earlier.
 func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 	status := http.StatusCreated
 	if r.Duplicate {

@@ -24,8 +24,8 @@ import (
 // for each operation.
 
 // Limits on the batch lines in flight. They allow enough lines to fill a Raft entry, and bound the lines' memory to about 128
-// MiB. A line is in flight from when it has been read completely until the cluster has responded. A line that is still arriving
-// does not count, so a slow sender cannot block other batches.
+// MiB. A line is in flight once it has been read completely, and until the cluster responds. A line that is still arriving does
+// not count, so a slow sender cannot block other batches.
 const (
 	maxLinesInFlight = 1024 // for all batches on this node
 	maxLinesPerBatch = 256  // for one batch
@@ -45,7 +45,7 @@ const (
 	resultStep  = 1024
 )
 
-// batchItem is one line of a batch. The other fields are final when done is closed.
+// batchItem is one line of a batch. Once its done channel is closed, its other fields are final.
 type batchItem struct {
 	done   chan struct{}
 	result state.Result
@@ -199,7 +199,7 @@ func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Ope
 
 	object, err := s.parse(state.OperationCommand, raw)
 	if err != nil {
-		if refused, err := registry.ReplayOperation(raw); err == nil { // later lines for its record must be skipped
+		if refused, err := registry.ReplayOperation(raw); err == nil { // the ID is still needed, to skip later lines for this record
 			id = refused.ID
 		}
 		return nil, nil, err
@@ -240,7 +240,7 @@ func (s *writeHandlers) submitItem(r *http.Request, item *batchItem, place place
 	}
 }
 
-// appendItem writes one line of the response (wire.BatchLine). request is the request ID, for the server log.
+// appendItem writes one line of the response (wire.BatchLine). The request argument is the request ID, for the server log.
 func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) []byte {
 	status := http.StatusCreated
 	var problem wire.Problem
@@ -271,7 +271,7 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 // lineReader reads NDJSON. It limits the length of each line, the number of empty lines, and the length of the whole body.
 type lineReader struct {
 	in     *bufio.Reader
-	left   int64 // the number of bytes that the body may still have
+	left   int64 // how many more bytes the body may have
 	number int   // the number of the last line read
 	empty  int   // how many lines were empty
 }
@@ -280,8 +280,8 @@ func newLineReader(body io.Reader) *lineReader {
 	return &lineReader{in: bufio.NewReaderSize(body, wire.MaxBatchLine+2), left: wire.MaxBatchBytes}
 }
 
-// next returns the next line that is not empty, or io.EOF after the last. The line is valid until the next
-// call. The kind of every other error is TooLarge or Invalid.
+// next returns the next non-empty line, or io.EOF after the last. The line is valid until the next call. Any other error has the
+// kind TooLarge or Invalid.
 func (l *lineReader) next() ([]byte, error) {
 	for {
 		line, err := l.in.ReadSlice('\n')

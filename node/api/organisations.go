@@ -38,9 +38,9 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	})
 }
 
-// renderOrganisations writes wire.OrganisationPage. It searches for p.NextStepSize() results at a time, until the page is full, the
-// list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined organisations,
-// because a search with few matches is work too.
+// renderOrganisations writes wire.OrganisationPage. It searches for p.NextStepSize() results at a time, until the page is full,
+// the list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined
+// organisations, because a search can be expensive even if it finds little.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page, want state.OrganisationQuery) error {
 	p.Body = append(p.Body, `{"organisations":[`...)
 	now := s.Now()

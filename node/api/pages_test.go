@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// longHistory creates a passport whose history fills more than two pages of wire.MaxPageBytes. All its strands are disclosed, and
-// appear with each of its n operations.
+// longHistory creates a passport whose history fills more than two pages of wire.MaxPageBytes. n is the number of operations. All
+// strands are disclosed, and every operation includes them.
 func (f *fixture) longHistory() (id registry.ID, n int) {
 	f.Helper()
 	p, _ := f.passport()
@@ -142,7 +142,7 @@ func TestOrganisationPagesAreCompleteAndStopOnCancel(t *testing.T) {
 	})
 }
 
-// requestWithoutReading requests path from an address, and does not read the response.
+// requestWithoutReading requests path, with from as the client's address, and does not read the response.
 func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	f.Helper()
 	c, err := memnet.Dial(f.Context(), "tcp", strings.TrimPrefix(f.url, "http://"))
@@ -156,8 +156,8 @@ func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	return c
 }
 
-// Responses that the client never reads must stay within the memory budget, and leave other addresses their share. The server
-// drops them after the write timeout.
+// Responses that the client never reads must stay within the memory budget, and must not use up other addresses' share. The
+// server drops these responses after the write timeout.
 func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 // A strand is an entry of a passport that points to data in a vault. The signed record has only a digest of each strand. The
 // strand itself, with its salt, is a separate SD-JWT disclosure.
 
-// paramEarlier is the query parameter that also requests the disclosures of the passport's earlier versions. The holder needs
-// them because a key recovery can undo recent changes, which restores an earlier version.
+// paramEarlier is the query parameter that adds the disclosures of the passport's earlier versions to the response. The holder
+// needs them because a key recovery can undo recent changes, which restores an earlier version.
 const paramEarlier = "earlier"
 
 // private handles POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the

@@ -27,17 +27,17 @@ import (
 // tlog-tiles, it serves a checkpoint (the log's signed size and root hash) and tiles (blocks of up to 256 hashes or entries). For
 // a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
 
-// The Cache-Control values for tiles. A full tile never changes within one log. A partial tile gets the short lifetime, because
-// it is soon superseded. A tile whose URL does not identify the log also gets the short lifetime, because a restore changes that
-// URL's content.
+// The Cache-Control values for tiles. A full tile never changes within one log, so it gets the long lifetime. A partial tile gets
+// the short one, because it is soon superseded. So does a tile whose URL does not identify the log, because a restore changes
+// that URL's content.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
 )
 
-// logPrefixes are the routes under which the current log is served: the root, and the path in the log's name (its "origin"),
-// where clients of C2SP tlog-tiles expect it. For registry.example/fr that path is /fr. A restore from a backup starts a new log,
-// whose origin ends in the timeline number: registry.example/fr/1795000000000.
+// logPrefixes are the routes under which the current log is served. It is served at the root, and also at the path in its origin
+// (the log's name), where C2SP tlog-tiles clients expect it. For registry.example/fr that path is /fr. A restore from a backup
+// starts a new log, whose origin ends in the timeline number: registry.example/fr/1795000000000.
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".
@@ -54,8 +54,8 @@ func logPrefix(c *echo.Context) string {
 
 var encodedSlashes = strings.NewReplacer("%2F", "/", "%2f", "/")
 
-// checkPrefix returns an error unless prefix is empty or names the log that the published checkpoint p belongs to. p is nil if
-// nothing has been published yet.
+// checkPrefix returns an error unless prefix is empty or names the published log. p is that log's checkpoint, or nil if nothing
+// has been published yet.
 func checkPrefix(prefix string, p *state.Publication) error {
 	if prefix == "" {
 		return nil
@@ -217,8 +217,8 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 		return err
 	}
 
-	// With sealed=true, wait for the whole log. The hash does not identify the subject's entries, and waiting for only those
-	// entries would reveal when a private strand changes.
+	// With sealed=true, wait until the whole log is published. The hash does not identify the subject's entries. Besides, waiting
+	// for only those entries would reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
@@ -228,10 +228,10 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 // prover builds a bundle. It calls step for each entry that it reads, and stops if step returns an error.
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
-// bundle sends the bundle that prove builds. Most bundles are short, and are built at once. A bundle that turns out to be long
-// is built again as a lookup.Page, which waits in a queue, and pauses while the machine is overloaded.
+// bundle sends the bundle that the prover builds. Most bundles are short, and are built at once. A bundle that turns out to be
+// long is built again as a lookup.Page, which waits in a queue, and pauses while the machine is overloaded.
 //
-// If the query has sealed=true, bundle first waits until the published log has the size that needed returns.
+// If the query has sealed=true, bundle first waits for the published log to reach the size that the needed callback returns.
 func (s proofHandlers) bundle(
 	c *echo.Context, q url.Values, fresh lookup.Freshness, needed func() (uint64, error), prove prover,
 ) error {

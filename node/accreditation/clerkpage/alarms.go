@@ -16,7 +16,8 @@ import (
 func (r *row) Alarm() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
 // unapproved looks for an application that the registry has accredited although the clerks' last decision on it is not an
-// approval. It returns that decision, or nil. An approval covers the whole record, so it also settles all earlier applications.
+// approval. It returns that decision, or nil. An approval covers the whole record, so decisions older than an approval are
+// ignored.
 func (r *row) unapproved() *note {
 	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
 	for i, n := range r.Notes {
@@ -36,8 +37,8 @@ func (r *row) unapproved() *note {
 	return nil
 }
 
-// overruled returns the clerks' last decision if a submitted file has put an earlier decision in force instead. That earlier
-// decision is a decline, or an approval that differs on whether the owner has changed.
+// overruled returns the clerks' last decision if a submitted file has put an earlier decision in force instead. That can be a
+// decline, or an approval that gives a different answer to whether the owner has changed.
 func (r *row) overruled() *note {
 	if len(r.Notes) == 0 {
 		return nil
@@ -66,8 +67,8 @@ func (r *row) hasInForce(n note) bool {
 func (r *row) isDeclined() bool { return decline.Is(r.Accreditation.Status, r.Accreditation.Reason) }
 
 // setNotes attaches notes to the row. If the registry shows a decline that contradicts the clerks' last decision, setNotes puts
-// the application back into the queue. The application leaves the queue once the clerks have declined it too and no downloaded
-// file has a different decision on it.
+// the application back into the queue. It stays there until the clerks have declined it too, and no downloaded file has a
+// different decision on it.
 func (r *row) setNotes(all []note) {
 	r.Notes = all
 	if r.Waits != "" || !r.isDeclined() || len(all) == 0 {

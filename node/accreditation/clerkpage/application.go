@@ -26,8 +26,8 @@ type view struct {
 	Asked   *accreditation.Application
 	List    listStatus // the state of the list that was searched for look-alikes
 	Problem string     // why the clerk's decision was not saved
-	Typed   string     // the submitted note, to fill the form again
-	Owner   string     // the submitted owner field, to fill the form again
+	Typed   string     // the submitted note, to refill the form
+	Owner   string     // the submitted owner field, to refill the form
 }
 
 // The values of the form's owner field, which states whether the organisation still has the same owner.
@@ -36,12 +36,12 @@ const (
 	newOwner  = "new"
 )
 
-// Read returns a fingerprint of the displayed application and its decisions. The form sends it back, so that staleness can detect
-// changes.
+// Read returns a fingerprint of the displayed application and its decisions. The form sends it back, so that view.staleness can
+// detect changes.
 func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
 
-// staleness describes what has changed since the form was shown, or returns "" if nothing has. read is the form's fingerprint,
-// from view.Read.
+// staleness describes what has changed since the form was shown, or returns "" if nothing has. The argument is the form's
+// fingerprint, from view.Read.
 func (v view) staleness(read string) string {
 	switch {
 	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
@@ -70,7 +70,8 @@ func (v view) Mail() string {
 		escape("Your application for accreditation: "+v.Name))
 }
 
-// read fetches an organisation's current application, and runs its checks. typed is the organisation's ID, not yet parsed.
+// read fetches an organisation's current application, and runs its checks. The typed argument is the organisation's ID, not yet
+// parsed.
 func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
 	id, err := input.ParseID(typed)
 	if err != nil {
@@ -106,9 +107,9 @@ func (d *Server) application(w http.ResponseWriter, r *http.Request) error {
 	return show(w, http.StatusOK, "application", v.Name, v)
 }
 
-// showEnded shows a revoked or closed organisation with its notes. why is the error that explains its state.
+// showEnded shows a revoked or closed organisation with its notes. The error argument explains the organisation's state.
 func (d *Server) showEnded(w http.ResponseWriter, typed string, why error) error {
-	id, _ := input.ParseID(typed) // read has already validated the ID
+	id, _ := input.ParseID(typed) // Server.read has already validated the ID
 	r := &row{Entry: accreditation.Entry{ID: id}}
 	if err := d.notes.fill(r); err != nil {
 		return err

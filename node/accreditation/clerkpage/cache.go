@@ -24,19 +24,19 @@ type listCache struct {
 	notes  notes
 	now    func() time.Time
 
-	requested chan struct{} // wakes run
+	requested chan struct{} // wakes the run goroutine
 	listed    chan struct{} // signalled after each successful scan
 
 	mu      sync.Mutex
 	last    *listing // nil until a scan has succeeded
 	failure error    // the error of the last finished scan
 	running *scan    // nil if no scan is running
-	next    *scan    // the scan that starts when running ends; nil if none is requested
+	next    *scan    // the scan that starts after the running one; nil if none is requested
 }
 
 type scan struct {
 	done chan struct{}
-	err  error // set before done is closed
+	err  error // set before the done channel is closed
 
 	// opened holds the applications that clerks opened during the scan, because the scan may have read older versions. It is
 	// guarded by listCache.mu.
@@ -87,7 +87,7 @@ func (c *listCache) fresh(ctx context.Context) (*listing, error) {
 func (c *listCache) requestLocked() *scan {
 	if c.next == nil {
 		c.next = &scan{done: make(chan struct{}), opened: map[registry.ID]*accreditation.Entry{}}
-		c.requested <- struct{}{} // never blocks: run receives the signal before it clears next
+		c.requested <- struct{}{} // never blocks: c.run receives the signal before it clears c.next
 	}
 	return c.next
 }

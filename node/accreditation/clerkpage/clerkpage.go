@@ -51,7 +51,7 @@ type Server struct {
 	now        func() time.Time
 }
 
-// Open returns a Server that keeps its data in dir, which it creates if needed. c must read linearizably.
+// Open returns a Server that keeps its data in dir, which it creates if needed. The client must use linearizable reads.
 func Open(dir string, c *client.Client, domains *accreditation.DomainChecker, now func() time.Time) (*Server, error) {
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return nil, err

@@ -82,8 +82,8 @@ func (r *row) position() string {
 	return fmt.Sprintf("%t-%020d-%s", r.settled(), r.Since.Millis(), r.ID)
 }
 
-// pageOf returns the page of rows that starts at the position from, and the next page's position, or "". A numeric offset would
-// skip rows, because a colleague's decisions can remove rows between two requests.
+// pageOf returns the page of rows that starts at the given position. It also returns the next page's position, or "" if there is
+// none. A numeric offset would skip rows, because a colleague's decisions can remove rows between two requests.
 func pageOf(rows []*row, from string) (page []*row, next string) {
 	start, _ := slices.BinarySearchFunc(rows, from, func(r *row, from string) int { return strings.Compare(r.position(), from) })
 	page = rows[start:]
@@ -135,7 +135,7 @@ func (d *Server) currentRows(ctx context.Context) (*listing, []*row, error) {
 	return l, rows, err
 }
 
-// list shows the rows with one verdict, or the open and settled ones that match a search.
+// list shows the rows that have a given verdict. For a search, it shows all matching rows, whether open or settled.
 func (d *Server) list(w http.ResponseWriter, r *http.Request) error {
 	l, rows, err := d.currentRows(r.Context())
 	if err != nil {

@@ -17,10 +17,11 @@ type listing struct {
 	took  time.Duration // how long its scan took
 
 	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan found them
-	newer  map[registry.ID]*accreditation.Entry // opened since the scan began, and different from the listed ones
+	newer  map[registry.ID]*accreditation.Entry // those that a clerk opened since the scan began, if they differ from the scan's version
 	index  accreditation.LookAlikeIndex
 
-	// open holds the entries that may need attention, oldest first, so that a page view need not visit the settled organisations.
+	// The open field holds the entries that may need attention, oldest first, so that a page view need not visit the settled
+	// organisations.
 	open []*accreditation.Entry
 }
 
@@ -51,7 +52,7 @@ func (l *listing) entry(id registry.ID) *accreditation.Entry {
 	return cmp.Or(l.newer[id], l.listed[id])
 }
 
-// with returns a listing that has e in place of the organisation's earlier entry.
+// with returns a copy of the listing in which e replaces the organisation's earlier entry.
 func (l *listing) with(e *accreditation.Entry) *listing {
 	if known := l.entry(e.ID); known != nil && sameApplication(known, e) {
 		return l

@@ -26,7 +26,7 @@ type note struct {
 	Saved   time.Time     `json:"saved,omitzero"`   // when the note was first downloaded for signing
 }
 
-// appliesTo reports whether the note was written for the application as it is in e, with the same head and status.
+// appliesTo reports whether the note was written for e's current application, that is, for the same head and status.
 func (n note) appliesTo(e *accreditation.Entry) bool {
 	return n.Head == e.Head && n.Accreditation == e.Accreditation
 }
@@ -103,8 +103,8 @@ func (s notes) each(f func(registry.ID, []note)) error {
 
 var errNewerNote = errors.New("another decision on this application was saved at the same time")
 
-// add stores a note, and returns when it is on disk. known is the number of notes that the caller has seen for the organisation.
-// If the database has a different number, add returns errNewerNote.
+// add stores a note, and returns when it is on disk. The known argument is the number of notes that the caller has seen for the
+// organisation. If the database has a different number, add returns errNewerNote.
 func (s notes) add(id registry.ID, n note, known int) error {
 	return s.db.Update(func(tx *bolt.Tx) error {
 		earlier, err := notesIn(tx, id)
