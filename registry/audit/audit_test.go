@@ -50,9 +50,9 @@ func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	}
 }
 
-// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log. An empty want means no
-// violation. The registry begins with the passport r.Alice, its accepted strand, and the accredited organisation r.Vault.
-// Append takes a leaf's type, key and sequence number.
+// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log. If the case's want field is
+// empty, no violation is expected. The registry begins with the passport r.Alice, its accepted strand, and the accredited
+// organisation r.Vault. Append takes a leaf's type, key and sequence number.
 func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
@@ -186,8 +186,8 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], ruleEvidence(unsigned), ruleEvidence(otherLeaves))
 }
 
-// No mutation of false evidence may prove misbehaviour by an honest registry. The fuzzer replaces a range of the file with
-// fragment.
+// No mutation of false evidence may prove misbehaviour by an honest registry. The fuzzer replaces a range of the file with the
+// bytes in fragment.
 func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 	r, files := falseEvidence()
 	for i := range files {
@@ -214,8 +214,8 @@ func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	wantViolation(t, r, ruleEvidence(view, foreignPolicy...), "")
 }
 
-// For each pair of sizes m <= n, Compare accepts a true prefix of the log, and gives valid evidence against another log's
-// first m leaves.
+// For each pair of sizes m <= n, Compare accepts the log's own first m leaves as a prefix of its first n. Given the first m
+// leaves of a different log, it returns valid evidence of a fork.
 func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	t.Parallel()
 	r, other := rogue.New(), rogue.New()

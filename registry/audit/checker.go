@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file checks a registry's log against those rules that can be verified from its leaves alone. The caller stores each
-// subject's state: a Replay in memory, and an auditor on disk. Both therefore report the same violations with the same messages.
-// Start reading at Checker.Add.
+// This file checks a registry's log against the rules that can be verified from its leaves alone. The caller stores each
+// subject's state: a Replay keeps it in memory, and an auditor on disk. Both use this code, so they report the same violations
+// with the same messages. Start reading at Checker.Add.
 
 // Subjects stores the map entry (merkle.Opening) and the SubjectState of each subject.
 type Subjects interface {
@@ -30,8 +30,8 @@ type Position struct {
 	Policies [][32]byte  // the commitment of each policy leaf, in log order
 }
 
-// Checker checks the leaves of one log in order. It must not be used after an error. A caller can try leaves on a copy, and then
-// continue with either the copy or the original.
+// Checker checks the leaves of one log in order. It must not be used after an error. A caller can copy a Checker, add leaves to
+// the copy, and then continue with either the copy or the original.
 type Checker struct {
 	origin         string
 	country        registry.Country
@@ -39,8 +39,8 @@ type Checker struct {
 	at             Position
 
 	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
-	policy  []proof.Entry            // the policy that set window, if any
-	learned int                      // number of policy leaves up to and including the newest learned one
+	policy  []proof.Entry            // the policy from which the window field comes, if any
+	learned int                      // number of policy leaves up to and including the newest one whose contents are known
 	window  time.Duration            // recovery window; no policy may shorten it
 }
 
@@ -91,8 +91,8 @@ func (c *Checker) addPolicy(l merkle.Leaf) {
 	c.learn(len(c.at.Policies) - 1)
 }
 
-// Policies returns the policies that another Checker must Learn to reach the same results as c. complete is false if c has not
-// learned the log's newest policy.
+// Policies returns the policies that another Checker needs, through Learn, to reach the same results as c. The result "complete"
+// is false if c does not know the log's newest policy.
 func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 	return c.policy, c.learned == len(c.at.Policies)
 }
@@ -135,8 +135,8 @@ func (c *Checker) Skip(l merkle.Leaf) {
 	c.at.Last = l
 }
 
-// End checks that a checkpoint may end at the last leaf added. That leaf must be a seal, and must have the origin's timeline
-// number if the origin contains one.
+// End checks that a checkpoint may end at the last leaf added. That leaf must be a seal. If the log's origin contains a timeline
+// number, the seal must have the same number.
 func (c *Checker) End() error {
 	switch _, timeline, ok := c.at.Last.Seal(); {
 	case !ok:

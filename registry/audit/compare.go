@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Compare returns nil if the larger of two checkpoints extends the smaller. The caller must have verified their signatures. tiles
-// returns the larger checkpoint's tiles, which need not be trusted. The error is a *MisbehaviourError, or comes from
-// proof.Checkpoint.Prefix.
+// Compare returns nil if the larger of two checkpoints extends the smaller. The caller must have verified their signatures. The
+// tiles function returns the larger checkpoint's tiles, which need not be trusted. The error is a *MisbehaviourError, or comes
+// from proof.Checkpoint.Prefix.
 func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.Tiles) error {
 	if a.Size > b.Size {
 		a, b = b, a
@@ -55,9 +55,9 @@ func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Misbeh
 	return &MisbehaviourError{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}
 }
 
-// CompareSeals returns a *MisbehaviourError if the timeline numbers, or the sizes and times, of two seals show that they cannot
-// belong to the same history. It needs no tiles, which a dishonest log may withhold. A nil result does not prove consistency: use
-// Compare for that. Any other error means that no single log in the trust file has signed both seals.
+// CompareSeals returns a *MisbehaviourError if two seals cannot belong to the same history, judging by their timeline numbers,
+// sizes and times. It needs no tiles, which a dishonest log may withhold. A nil result does not prove consistency: use Compare
+// for that. Any other error means that no single log in the trust file has signed both seals.
 func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	a, err := first.Open(trust)
 	if err != nil {

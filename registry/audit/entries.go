@@ -93,8 +93,8 @@ func (c *Checker) checkRecordLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectSta
 	return n.advanceSeq(l)
 }
 
-// checkMoveLeaf checks the rules for moving a passport between countries, as far as they can be verified from leaves. A moved
-// leaf and an arrived leaf both repeat the sequence number of their transfer operation.
+// checkMoveLeaf checks the rules for moving a passport between countries, as far as they can be verified from leaves. The "moved"
+// and "arrived" leaves both repeat the sequence number of their transfer operation.
 func (c *Checker) checkMoveLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	arrives := l.Type() == merkle.TypeArrived
 	away := o.Count == 0 || o.Status == merkle.Moved

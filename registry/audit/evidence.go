@@ -28,7 +28,7 @@ const (
 	Rule    Claim = "rule"
 )
 
-// Evidence is data that a log has signed in violation of the rules. It proves nothing until Check accepts it.
+// Evidence is data that a log has signed and that shows a violation of the rules. It proves nothing until Check accepts it.
 type Evidence struct {
 	Claim       Claim          `json:"claim"`
 	Checkpoints []string       `json:"checkpoints,omitempty"` // the smaller first

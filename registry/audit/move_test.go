@@ -27,7 +27,8 @@ func TestReplayDetectsInvalidMoveFromLeaves(t *testing.T) {
 		'p': merkle.TypePending,
 	}
 
-	// Each word is a leaf: the letter of its type and its sequence number. "+" lets the recovery window pass first.
+	// Each word describes a leaf: a letter for its type, then its sequence number. A "+" means that the recovery window passes
+	// before the leaf.
 	cases := map[string]string{
 		"c0 t1 r2 t3 m3+ a7 u8": valid,
 		"a4 t5 m5+":             valid,

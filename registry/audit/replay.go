@@ -50,8 +50,8 @@ func (r *Replay) add(l merkle.Leaf) error {
 	return r.rules.Add(l, &r.subjects)
 }
 
-// End checks that a checkpoint may end at the last leaf added. That leaf must be a seal, and must have the origin's timeline
-// number if the origin contains one.
+// End checks that a checkpoint may end at the last leaf added. That leaf must be a seal. If the log's origin contains a timeline
+// number, the seal must have the same number.
 func (r *Replay) End() error { return r.rules.End() }
 
 // ReadLeaves reads n leaves of 82 bytes, and passes them to the callback in batches of a few thousand.

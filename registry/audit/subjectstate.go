@@ -10,7 +10,7 @@ import (
 // covers it.
 type SubjectState struct {
 	changed int64  // registry time of a record's last operation
-	next    uint32 // expected seq of a record's next operation, or of another subject's next leaf
+	next    uint32 // expected seq: of the next operation for a record, otherwise of the next leaf
 	class   class
 	early   bool // the subject predates the log's first policy
 	leaving bool // the subject's last leaf is a transfer

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxEndpoints is the maximum number of another country's nodes that are tried.
+// maxEndpoints limits how many nodes of another country the client tries.
 const maxEndpoints = 16
 
 // Follow returns a client for the country that a Misdirected error refers to. It returns nil for any other error, if
@@ -47,8 +47,8 @@ func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
 	return c, err
 }
 
-// followReferral returns one line of a batch response unchanged, unless the line is a referral to another country. In that case
-// it returns the result from that country's registry.
+// followReferral takes one line of a batch response. If the line refers the client to another country, it returns the result from
+// that country's registry. Otherwise it returns the line unchanged.
 func (c *Client) followReferral(ctx context.Context, l wire.ResolveLine) wire.ResolveLine {
 	var next *Client
 	switch {
@@ -69,9 +69,9 @@ func (c *Client) followReferral(ctx context.Context, l wire.ResolveLine) wire.Re
 	return wire.ResolveLine{ID: l.ID, Status: http.StatusOK, Record: &record}
 }
 
-// SubmitWith submits a statement together with the bundle from another country that is needed to verify it. path is
-// wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. pages is the text that Bundle returns. It returns the same
-// errors as Submit.
+// SubmitWith submits a statement together with another country's bundle, which the registry needs to verify the statement. The
+// path is wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. The pages are the text that Bundle returns. SubmitWith
+// returns the same errors as Submit.
 func (c *Client) SubmitWith(ctx context.Context, path, statement string, pages []byte) (Result, error) {
 	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, pages)))
 }

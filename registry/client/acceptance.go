@@ -34,7 +34,7 @@ type AcceptanceSender struct {
 type acceptanceRoute struct {
 	uploads atomic.Int64 // number of bundle uploads made while holding lock
 
-	lock    chan struct{} // held while one Submit call fetches or uploads the bundle on behalf of all
+	lock    chan struct{} // held while one Submit call fetches or uploads the bundle for all callers
 	pages   []byte
 	fetched time.Time
 }

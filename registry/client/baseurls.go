@@ -87,9 +87,9 @@ func isNodeFailure(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, ErrNoRegistry)
 }
 
-// next switches to the next node when a response has failed midway, for example a broken stream. It reports whether to retry at
-// once, which is true until every node has failed in this way. Concurrent calls that leave the same node all switch to the same
-// next node.
+// next switches to the next node after a response has failed midway, such as a broken stream. It reports whether to retry at
+// once, which is true until every node has failed in this way. If concurrent calls fail on the same node, they all switch to the
+// same next node.
 func (t *failover) next(err error) (again bool) {
 	if !t.served || !isNodeFailure(err) {
 		return false
@@ -99,9 +99,9 @@ func (t *failover) next(err error) (again bool) {
 	return t.broken%len(t.urls) != 0
 }
 
-// combineErrors merges the errors of all nodes into one. errs has a nil entry for each node that was not tried. An error response
-// from a node has the highest priority, because "no leader" is more informative than "another node is down". A node's failure to
-// respond comes next, because that error is retryable.
+// combineErrors merges the errors of all nodes into one. errs has a nil entry for each node that was not tried. It prefers an
+// error response from a node, because "no leader" is more informative than "another node is down". Its second choice is a node's
+// failure to respond, because that error is retryable.
 func combineErrors(errs []error) error {
 	var told, unheard, foreign, last error
 	for _, err := range errs {

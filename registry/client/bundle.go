@@ -13,8 +13,8 @@ import (
 )
 
 // Bundle fetches all pages of a record's inclusion or absence proof, and joins them. If sealed is true, the node first waits
-// until everything in the proof is published, including this client's writes. text holds the pages, one per line, for
-// proof.ParsePages. The bundle proves nothing until proof.Verify accepts it.
+// until everything in the proof is published, including this client's writes. The result "text" holds the pages, one per line,
+// for proof.ParsePages. The bundle proves nothing until proof.Verify accepts it.
 //
 // The error's kind is Misdirected, NotFound for an unknown version, or one of those common to all reads (see Record).
 func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, sealed bool) (joined *proof.Bundle, text []byte, err error) {
@@ -73,9 +73,9 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 	return proof.Join(joined, page)
 }
 
-// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. head is the policy's bundle,
-// without its first policyFrom entries. head.WithPart builds the bundle of ids[i] from parts[i]. There may be fewer parts than
-// ids. Nothing is verified: if a part is missing, or belongs to another record, call Bundle.
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. It returns the policy's bundle as
+// head, and omits that bundle's first policyFrom entries. Use head.WithPart to build the bundle of ids[i] from parts[i]. Nothing
+// is verified, and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
 //
 // The errors are those common to all reads (see Record).
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {

@@ -20,13 +20,13 @@ type Options struct {
 	// a 503, so with your own transport, list the nodes in the base URL.
 	Transport http.RoundTripper
 
-	// Abroad makes the requests to other countries that a registry refers to. If it is set, Record, Resolve and ResolveDID follow
-	// 421 responses and passports that have moved. The node chooses these URLs, so use a transport that restricts destinations,
-	// such as that of package federation/fetch. Default: referrals are not followed.
+	// Abroad is the transport for following a registry's referrals to other countries. If it is set, Record, Resolve and
+	// ResolveDID follow 421 responses and passports that have moved. The node chooses the URLs, so use a transport that restricts
+	// destinations, such as that of package federation/fetch. Default: referrals are not followed.
 	Abroad http.RoundTripper
 
-	// Timeout limits one request, including reading its response. For a stream it is an idle timeout, which is at least two
-	// heartbeat intervals if the stream is live. Default 30 s.
+	// Timeout limits one request, including reading its response. For a stream it is an idle timeout. A live stream raises it to
+	// at least two heartbeat intervals. Default 30 s.
 	Timeout time.Duration
 
 	// Retry is how long a call is retried while the registry is unavailable or a quota is exhausted. The backoff grows, and
@@ -37,13 +37,13 @@ type Options struct {
 	// Consistency is the read consistency level. Default: the registry's default, bounded.
 	Consistency wire.Consistency
 
-	// Long, if not nil, is called when a bundle's pages exceed proof.MaxBundle in total. The done function that it returns is
-	// called when the fetch ends. A caller can use it to bound the memory of concurrent fetches. An error from Long aborts the
+	// Long, if not nil, is called when a bundle's pages exceed proof.MaxBundle in total. Long returns a function, which is called
+	// when the fetch ends. A caller can use the pair to bound the memory of concurrent fetches. An error from Long aborts the
 	// fetch.
 	Long func(context.Context) (done func(), err error)
 
-	// DescriptionAge is how long the client caches the registry's description, for Registry and for other calls that need it.
-	// Callers must not modify a cached description. Default 0: each call fetches it.
+	// DescriptionAge is how long the client caches the registry's description. Client.Registry and other calls that need the
+	// description use this cache. Callers must not modify a cached description. Default 0: each call fetches it.
 	DescriptionAge time.Duration
 
 	// UserAgent is sent with every request. Default "dcann".
@@ -53,8 +53,8 @@ type Options struct {
 // DefaultTimeout is the default of Options.Timeout.
 const DefaultTimeout = 30 * time.Second
 
-// Response size limits, in bytes. A longer response is an error of kind Unverifiable, except that a problem document is
-// truncated.
+// Response size limits, in bytes. A longer response is an error of kind Unverifiable. A longer problem document is truncated
+// instead.
 const (
 	maxAnswer  = 1 << 20  // one record, one result
 	maxPage    = 40 << 20 // a page of history or organisations, wire.MaxPage operations at most
@@ -126,8 +126,8 @@ func NewTransport() *http.Transport {
 // Base returns the registry's base URL. With several nodes, it is the URL of the node that the next call tries first.
 func (c *Client) Base() string { return c.baseURLs.current() }
 
-// Now returns the registry's time, based on the Date header of its latest response. known is false before the first response.
-// Date is not signed, so never use this time to check the age of a proof.
+// Now returns the registry's time, based on the Date header of its latest response. It returns false before the first response.
+// The header is not signed, so never use this time to check the age of a proof.
 func (c *Client) Now() (now time.Time, known bool) { return c.clock.Now() }
 
 // Close closes the idle connections.

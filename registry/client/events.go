@@ -23,12 +23,13 @@ type Follow struct {
 	Seals bool
 	// Disconnected is called with the reason before a live stream is resumed. It may be nil.
 	Disconnected func(error)
-	// Parted is called if the registry was restored or recovered, so that its log diverges after last from the events already
-	// read. The caller must discard the events after last; their replacements are delivered next. why describes what happened.
+	// Parted is called if a restore or a recovery has removed events that the caller has already read. The argument "last" is the
+	// last event that is still in the log, and "why" describes what happened. The caller must discard the later events. Their
+	// replacements are delivered next.
 	//
-	// If Parted is nil, the call fails with the error why, whose kind is Conflict. It also fails if none of the events read are
-	// still in the log. In that case After may be another registry's Cursor, and a wrong URL must not make a caller discard
-	// everything.
+	// If Parted is nil, the call instead fails with that error, whose kind is Conflict. The call also fails if none of the events
+	// read are still in the log. In that case After may be another registry's Cursor, and a wrong URL must not make a caller
+	// discard everything.
 	Parted func(last wire.Cursor, why error)
 }
 
@@ -73,7 +74,7 @@ func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) err
 	}
 }
 
-// reader is the state of one call of Events. Its After is the Cursor of the last event that was read.
+// reader is the state of one call of Events. Its After field is the Cursor of the last event that was read.
 type reader struct {
 	Follow
 	client   *Client
@@ -125,7 +126,7 @@ func (r *reader) event(line []byte) error {
 			e.Position, r.After.Number())
 	}
 
-	if r.Before > 0 && e.Position >= r.Before { // the request's limit does not count the seals that it skips
+	if r.Before > 0 && e.Position >= r.Before { // the request's limit excludes skipped seals, so the stream can pass Before
 		return nil
 	}
 
@@ -147,8 +148,8 @@ func (r *reader) advance(to wire.Cursor) {
 	r.deadline = now().Add(r.client.options.Retry)
 }
 
-// rewind moves back to the last event that is still in the log, and calls Parted. It returns false if err names no such event, or
-// if Parted is nil.
+// rewind moves the cursor back to the last event that is still in the log, and calls Parted. It returns false if err names no
+// such event, or if Parted is nil.
 func (r *reader) rewind(err error) bool {
 	refusal, _ := errors.AsType[*registry.Error](err)
 	last, ok := partedAt(refusal)

@@ -111,7 +111,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	})
 }
 
-// Follow.Seals adds seals=true to the request, including the request that resumes a broken stream.
+// Follow.Seals adds seals=true to every request, including one that resumes a broken stream.
 func TestEventStreamStillIncludesSealsAfterReconnect(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -208,8 +208,7 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	})
 }
 
-// Many calls fail at one node at the same time. They all go on to the next node,
-// and do not skip it.
+// Many calls fail at one node at the same time. They must all switch to the next node, and not skip it.
 func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -297,7 +296,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 	})
 }
 
-// A broken live stream resumes on another node. It also starts on another node if the first is unavailable.
+// A broken live stream resumes on another node. Likewise, a new stream starts on another node if the first is unavailable.
 func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -396,7 +395,7 @@ func TestFreshnessIsTakenFromResponseHeaders(t *testing.T) {
 
 	at := wire.CursorAt(7, 42)
 
-	// The key is the staleness header, in seconds. Anything but a plausible number leaves the staleness unknown.
+	// Each map key is a value of the staleness header, in seconds. Anything but a plausible number leaves the staleness unknown.
 	cases := map[string]Freshness{
 		"0":                       {at, 0, true},
 		"7":                       {at, 7 * time.Second, true},

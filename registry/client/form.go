@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file decides whether a response came from the registry. A proxy that has lost its node responds by itself, with a 404, an
-// HTML page, a redirect or an empty body. Only a response in the registry's own format may be taken to mean success, a missing
+// This file decides whether a response came from the registry. A proxy that cannot reach its node sends its own response: a 404,
+// an HTML page, a redirect or an empty body. Only a response in the registry's own format may be taken to mean success, a missing
 // record or the end of a list.
 
 // form lists substrings that identify the registry's response to a call. A genuine response contains at least one.
@@ -51,9 +51,9 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	text := bytes.TrimSpace(body)
 	own := bytes.HasPrefix(text, []byte("{")) && r.form.in(text)
 	switch {
-	case r.limit == 0: // a stream can be empty, so its headers are also accepted as evidence
+	case r.limit == 0: // a stream can be empty, so the right headers are enough
 		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // blame the registry for binary data of the wrong length, but not for a text response
+	case r.accept == wire.TypeTile: // binary data of the wrong length counts as the registry's; text does not
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)

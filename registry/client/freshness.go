@@ -16,8 +16,8 @@ type Freshness struct {
 	Index wire.Cursor
 
 	// Staleness is the maximum age of the response, in whole seconds: the response reflects every write that was acknowledged at
-	// least this long before the lookup. It is valid only if Known is true. A stale read may be served by a node that does not
-	// know its staleness.
+	// least this long before the lookup. It is valid only if Known is true. Known can be false after a stale read, because the
+	// node may not know how far behind it is.
 	Staleness time.Duration
 	Known     bool
 }

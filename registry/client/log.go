@@ -33,9 +33,9 @@ func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkp
 	return newer.Extends(older, tiles)
 }
 
-// FetchTiles fetches the tiles of a checkpoint that a Merkle proof needs, in one round trip. The set of tiles depends only on
-// tree sizes, so FetchTiles finds it by calling dryRun, which must compute the proof from the blank tiles that it is given. It
-// returns the same errors as Leaves.
+// FetchTiles fetches, in one round trip, the tiles of a checkpoint that a Merkle proof needs. To learn which tiles those are, it
+// calls dryRun, which must compute the proof from the blank tiles that it is given. This works because the set of tiles depends
+// only on tree sizes. FetchTiles returns the same errors as Leaves.
 func (c *Client) FetchTiles(ctx context.Context, of proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
 	set := new(tileSet)
 	dryRun(set)
@@ -97,7 +97,8 @@ func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) (
 	return leaves, nil
 }
 
-// tile fetches a tile at the width that it has in a checkpoint's log. item is the size of one hash or leaf entry, in bytes.
+// tile fetches a tile at the width that it has in a checkpoint's log. The argument "item" is the size of one hash or leaf, in
+// bytes.
 func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, item int) ([]byte, error) {
 	t.Width = int(min(256, of.Size>>(8*max(t.Level, 0))-256*t.Index))
 	r := get(fmt.Sprintf("/%s?%s=%d&%s=true", t.Path(), wire.ParamEpoch, of.Epoch, wire.ParamPending))

@@ -115,7 +115,7 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 				`it leads to "https://registry.example/"`,
 			},
 			{fixedResponse(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
-			// For a successful status with a body that no registry would send, the error suggests that a proxy responded.
+			// If the status is a success but the body is not a registry's, the error suggests that a proxy responded.
 			{fixedResponse(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
 			{fixedResponse(200, "application/octet-stream", "Back soon"), "a proxy"},
 			{fixedResponse(200, wire.TypeJSON, `{"status":200}`+"\n"), "a proxy"},
@@ -169,7 +169,7 @@ func TestErrorForWrongSchemeSuggestsCorrectURL(t *testing.T) {
 	}
 }
 
-// If the last of several nodes is down, the error message still begins with an earlier node's error response.
+// If the last node tried is down, but an earlier node sent an error response, the error message begins with that response.
 func TestFailoverErrorIncludesEarlierNodesResponse(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

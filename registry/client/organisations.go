@@ -25,11 +25,11 @@ func (c *Client) Organisations(ctx context.Context, q wire.OrganisationQuery) (w
 }
 
 // OrganisationPages yields the pages of the organisations that q selects, including empty pages. q.Limit is the maximum number of
-// organisations across all pages, and 0 means no limit. The list is complete if the last page has no Next. Otherwise Next
-// continues the list directly after that page.
+// organisations across all pages, and 0 means no limit. The list is complete if the last page has no Next. Otherwise Next is the
+// cursor for the rest of the list.
 //
-// A long list exceeds a node's rate limit, so each page is retried for up to 15 s while it is rate-limited, even without
-// Options.Retry.
+// Reading a long list exceeds a node's rate limit. A rate-limited request for a page is therefore retried for up to 15 s, even
+// without Options.Retry.
 //
 // The iteration ends after the first error. The error's kind is Unverifiable if the list has not ended after 10,000 pages, or if
 // the paging is inconsistent. Otherwise it is Invalid, or one of those common to all reads (see Record).

@@ -26,7 +26,7 @@ func neverAnswer(_ http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-// answerFirstWith returns a client for a node that handles the first request with first, and all other requests with later.
+// answerFirstWith returns a client for a node with two handlers: one for the first request, and one for all later requests.
 func answerFirstWith(t *testing.T, first, later http.HandlerFunc) *Client {
 	nodes, c := startNodes(t, 1, Options{Retry: time.Minute, Timeout: time.Second})
 	nodes[0].setHandler(func(w http.ResponseWriter, r *http.Request) {

@@ -14,9 +14,9 @@ import (
 // with each change, so it must start from what the holder signed, not from what a registry claims. Otherwise a registry could
 // slip a rotation key into its response, and the holder would sign it.
 //
-// entries holds the operations as the registry sent them, one for each operation in history. In history, a strand's disclosure is
-// attached only to the last operation that lists the strand. The error's kind is Unverifiable if the operations break the rules,
-// and Gone if the record was erased.
+// The returned entries are the operations as the registry sent them, one for each operation in the returned history. The history
+// attaches a strand's disclosure only to the last operation that lists the strand. The error's kind is Unverifiable if the
+// operations break the rules, and Gone if the record was erased.
 func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.Replay, entries []wire.HistoryEntry, err error) {
 	about, err := c.Registry(ctx)
 	if err != nil {
@@ -111,9 +111,9 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 	return err
 }
 
-// policyUntilMove returns the policy to apply to entries up to the passport's next move. The policy of a country that the
-// passport has left is unknown here. But its recovery window must have passed when it closed the passport, so the longest such
-// window is assumed.
+// policyUntilMove returns the policy to apply to entries up to the passport's next move. The client does not know the policy of a
+// country that the passport has left. It assumes the longest possible recovery window: the time between the transfer and the
+// closing.
 func policyUntilMove(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000
@@ -122,7 +122,8 @@ func policyUntilMove(p registry.Policy, country registry.Country, entries []wire
 	return p
 }
 
-// arrive applies the two steps that complete a transfer: the old country closes the passport, and it arrives in the new one.
+// arrive applies the two steps that complete a transfer: the old country closes the passport, and the passport arrives in the new
+// country.
 func arrive(history *registry.Replay, transfer wire.HistoryEntry, destination registry.Policy) error {
 	a, err := registry.ParseArrival([]byte(transfer.Arrival))
 	if err != nil {

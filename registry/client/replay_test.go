@@ -91,8 +91,8 @@ func (h *history) fetch() (*registry.Replay, error) {
 	return replayed, err
 }
 
-// A thief uses the weaker key (daily) to take over the passport, and the stronger key (safe) undoes that. Replay must return the
-// recovered record.
+// A thief takes over the passport with the weaker key, "daily". The holder undoes that with the stronger key, "safe". Replay must
+// return the recovered record.
 func TestReplayAcceptsValidHistory(t *testing.T) {
 	t.Parallel()
 	safe, daily, thief := testkit.Key(), testkit.Key(), testkit.Key()

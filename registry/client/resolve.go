@@ -24,11 +24,13 @@ import (
 // A resolver may rate-limit individual identifiers with status 429. Resolve retries them after their Retry-After, for up to
 // Options.Retry per request. After that, it delivers the 429 line.
 //
-// Resolve also retries an identifier if the resolver cannot reach its country (status 503), or the country of one of its
-// providers. For these outages, Options.Retry applies once per country and outage, across calls, and the last attempt may be late
-// by up to a quarter of that time plus 2 s. If ctx has a deadline, an outage's retries take at most half of the time that remains
-// when Resolve first sees the outage, and less if other countries are still down. Resolve then delivers the last result for each
-// affected identifier. If ctx is cancelled, it delivers none of the waiting results.
+// Resolve also retries an identifier during an outage: when the resolver cannot reach the identifier's country (status 503), or
+// the country of one of its providers. Each outage of a country is retried for Options.Retry in total, across all calls. The last
+// attempt may be late by up to a quarter of Options.Retry plus 2 s.
+//
+// If ctx has a deadline, an outage's retries take at most half of the time that remains when Resolve first sees the outage. They
+// take less if other countries are still down. Resolve then delivers the last result for each affected identifier. If ctx is
+// cancelled, it delivers none of the waiting results.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
 	down := outageDeadlines{}
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
@@ -74,7 +76,8 @@ type heldLine struct {
 	retryUntil time.Time        // when the retries of that outage end; zero without an outage, or if the caller has no deadline
 	awaits     registry.ID      // the unreachable provider for which the record is being retried
 
-	// These fields describe the latest response, which may be an error even though ResolveLine still holds an earlier record.
+	// These fields describe the latest response. If that was an error, ResolveLine may still hold the record from an earlier
+	// response.
 	lastStatus int
 	retryAfter time.Duration
 }
@@ -82,7 +85,7 @@ type heldLine struct {
 // errHeldFull aborts a request when the buffered results exceed maxHeldBytes.
 var errHeldFull = errors.New("too many answers are held")
 
-// run delivers all results, or returns an error. An error from the callback is wrapped in the type stopped.
+// run delivers all results, or returns an error. It wraps an error from the callback in a "stopped" value.
 func (b *resolveBatch) run(ctx context.Context) error {
 	err := b.askUntilFinal(ctx)
 	if _, isStopped := err.(stopped); isStopped {
@@ -171,8 +174,8 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	return held
 }
 
-// awaitedProvider returns a provider whose endpoint is missing from r because of an outage that may end within the retry time. It
-// returns "" if there is none.
+// awaitedProvider returns a provider that is worth waiting for: r lacks the provider's endpoint because of an outage, and the
+// outage may end within the retry time. It returns "" if there is none.
 func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	fresh := r.Proof != nil && !r.Proof.Stale
 	if fresh {
@@ -237,7 +240,8 @@ func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	return ids, indexes
 }
 
-// ask sends one request for the identifiers that have no final result. The request context may end before the caller's ctx.
+// ask sends one request for the identifiers that have no final result. The context named "request" may end before the caller's
+// ctx.
 func (b *resolveBatch) ask(ctx, request context.Context, nodes *failover) error {
 	ids, indexes := b.unanswered()
 	body, err := wire.Encode(ids)
@@ -281,7 +285,7 @@ func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) er
 	before := b.held[index]
 	delete(b.unreachable, before.awaits)
 
-	// Keep an earlier record that only lacks an endpoint, rather than replace it with a temporary error.
+	// If an earlier record lacks only an endpoint, do not replace it with a temporary error.
 	isTemporary := line.Status == http.StatusTooManyRequests || line.Status == http.StatusServiceUnavailable
 	if before.awaits != "" && isTemporary {
 		line.ResolveLine = before.ResolveLine
@@ -340,7 +344,7 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 }
 
 // pendingRefusal returns an error that summarises the lines being retried. If any lines are rate-limited, the error's RetryAfter
-// comes from those lines, so that the long backoff for an unreachable country does not use up their retry time.
+// comes from those lines. Otherwise the long backoff for an unreachable country would use up their retry time.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
 	waits := map[int]time.Duration{} // the longest Retry-After, by status
 	for _, line := range b.held {

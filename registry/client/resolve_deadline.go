@@ -26,8 +26,8 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 		return deadline
 	}
 
-	// Halve the retry time again for each other country that is down. However many outages there are, a quarter of the time
-	// remains.
+	// Halve the retry time again for each other country that is down. This leaves the caller at least a quarter of its time,
+	// however many outages there are.
 	share := time.Until(end) / 2
 	for range down {
 		share /= 2
@@ -35,7 +35,7 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 	return time.Now().Add(share)
 }
 
-// isTooLate reports whether a retry of the line's outage after this wait would leave the caller too little time.
+// isTooLate reports whether retrying the line after this wait would leave the caller too little time.
 func (l heldLine) isTooLate(wait time.Duration) bool {
 	return !l.retryUntil.IsZero() && wait >= time.Until(l.retryUntil)
 }

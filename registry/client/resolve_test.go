@@ -55,8 +55,8 @@ func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string,
 }
 
 // Resolve retries only the rate-limited identifiers, and only while the wait fits into Options.Retry. The server allows the
-// identifier "d" after 1 second and "b" after 40 seconds, and always sends a retryAfter of 20 seconds. The field asked lists the
-// time and identifiers of each request.
+// identifier "d" after 1 second and "b" after 40 seconds, and always sends a retryAfter of 20 seconds. The field "asked" lists
+// the time and identifiers of each request.
 func TestResolveRetriesOnlyRateLimitedIDs(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -108,8 +108,8 @@ func TestResolveStopsRetryingWhenContextEnds(t *testing.T) {
 	})
 }
 
-// Results behind a rate-limited line are buffered to keep their order, but only up to maxHeldBytes. The padded lines for "x" fill
-// the buffer, so "last" is dropped and requested again.
+// Results that follow a rate-limited line are buffered to keep their order, but only up to maxHeldBytes. The padded lines for "x"
+// fill the buffer, so "last" is dropped and requested again.
 func TestResolveUsesBoundedBufferWhileRateLimited(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -341,7 +341,8 @@ func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 	}
 }
 
-// requestsOf pads ids so that Resolve sends one full request for each of them, with that identifier in last position.
+// requestsOf adds filler identifiers, so that Resolve sends one full request for each of the given ids. The given identifier
+// comes last in its request.
 func requestsOf(ids ...registry.ID) (list []registry.ID) {
 	for _, id := range ids {
 		list = append(list, slices.Repeat([]registry.ID{"other"}, wire.MaxResolve-1)...)
@@ -430,8 +431,8 @@ func TestCountryOutagesDoNotExhaustResolveDeadline(t *testing.T) {
 	}
 }
 
-// One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The first one's retry time is
-// over before the last one arrives, and the last must still be retried.
+// One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The retry time for the first
+// identifier ends before the line for the last arrives. The last identifier must still be retried.
 func TestResolveRetriesOutageAtEndOfSlowResponse(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

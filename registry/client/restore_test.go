@@ -108,7 +108,7 @@ func TestRestoreIsDetectedWithoutTimelineInCursor(t *testing.T) {
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
-		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // as given, with the learnt timeline, after the rollback
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // the given cursor, then with its timeline, then rolled back
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
 		case lastShared != wire.CursorAt(8, 1):
 			t.Errorf("stream from cursor 3: last shared cursor = %v, want %v", lastShared, wire.CursorAt(8, 1))

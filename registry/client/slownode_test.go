@@ -38,7 +38,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 
 	var began atomic.Pointer[time.Time]
 
-	// electing is unavailable for the first 5 seconds, like a node during an election.
+	// The electing handler is unavailable for the first 5 seconds, like a node during an election.
 	electing := func(w http.ResponseWriter, r *http.Request) {
 		if time.Since(*began.Load()) < 5*s {
 			down(w, r)

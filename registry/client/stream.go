@@ -70,7 +70,8 @@ func stallTimer(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
 	return time.AfterFunc(d, func() { giveUp(stall.Error(d)) })
 }
 
-// eachLine passes every non-empty response line to the callback. next reads a line, or as much of it as fits into the buffer.
+// eachLine passes every non-empty response line to the callback. The function "next" reads a line, or as much of it as fits into
+// the buffer.
 func eachLine(r call, res *http.Response, next func() ([]byte, error), each func(line []byte) error) error {
 	var long []byte // the beginning of a line that is longer than the buffer
 	checked := false

@@ -25,9 +25,9 @@ type Witness struct {
 	Transport http.RoundTripper
 }
 
-// Add requests a cosignature for a checkpoint, and returns the response's signature lines. The error is a wire.WitnessSize, or
-// has the kind Unavailable if the witness does not respond, Unverifiable if it finds the checkpoint invalid, or Forbidden for any
-// other rejection. An Unavailable error carries the witness's Retry-After.
+// Add requests a cosignature for a checkpoint, and returns the response's signature lines. The error may be a wire.WitnessSize.
+// Otherwise its kind is Unavailable if the witness does not respond, Unverifiable if the witness finds the checkpoint invalid, or
+// Forbidden for any other rejection. An Unavailable error carries the witness's Retry-After.
 func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	status, body, err := w.request(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
 	size, sizeErr := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63)
@@ -37,8 +37,8 @@ func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) 
 	return body, err
 }
 
-// Latest returns the last checkpoint of a log that the witness has cosigned, or "" if the witness serves none. That endpoint is
-// optional, and servers signal its absence in many ways. The error kinds are the same as for Add.
+// Latest returns the last checkpoint that the witness has cosigned for a log, or "" if the witness serves none. Witnesses need
+// not offer this endpoint, and those without it respond in many different ways. The error kinds are the same as for Add.
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	status, body, err := w.request(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
 	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)

@@ -108,7 +108,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			if answered > lines {
 				return registry.Errorf(registry.Unverifiable, "batch of %d operations: the registry returned too many results", lines)
 			}
-			if result.Problem != nil && r.writes.maybeStored.Load() > 1 { // an earlier attempt, besides this one, may have stored it
+			if result.Problem != nil && r.writes.maybeStored.Load() > 1 { // an earlier attempt may have stored the operation
 				result.Problem.Cause = string(cause.OutcomeUnknown)
 			}
 			if err := each(result); err != nil {

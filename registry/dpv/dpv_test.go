@@ -41,9 +41,8 @@ func TestTermsAreLookedUpByExactIRI(t *testing.T) {
 	}
 }
 
-// The code relies on these properties of the bundled files. Every term is there once, under its own IRI. Its
-// broader terms are in the same file or in the main vocabulary. Every term below a special category is
-// special, too.
+// The code relies on these properties of the bundled files. Each term appears once, under its own IRI. Its broader terms are in
+// the same file or in the main vocabulary. Every term below a special category is special too.
 func TestEmbeddedVocabularyIsConsistent(t *testing.T) {
 	t.Parallel()
 	const root = "https://w3id.org/dpv#"

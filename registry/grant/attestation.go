@@ -63,8 +63,8 @@ func digestOf(disclosure string) registry.Digest {
 	return registry.DigestOf(sha256.Sum256([]byte(disclosure)))
 }
 
-// Sign signs the statement and returns it as an Attestation, with a disclosure for each claim. It sets Iss from the signer, which
-// must use one of the attestor's signing keys. It returns the same errors as ParseAttestation.
+// Sign signs the statement and returns it as an Attestation, with a disclosure for each claim. The signer must use one of the
+// attestor's signing keys, and Sign sets Iss from it. Sign returns the same errors as ParseAttestation.
 func (a Attested) Sign(by Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
 		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
@@ -224,7 +224,8 @@ func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time
 	return nil
 }
 
-// verifyKey checks the signature with the keys in use at iat. It rejects stolen keys, because a thief can backdate iat.
+// verifyKey checks the signature with the keys that were in use at the attestation's iat. It rejects stolen keys, because a thief
+// can backdate iat.
 func (a *Attestation) verifyKey(ring registry.Keyring) error {
 	refusal := Errorf(KeyGone, "the attestation is dated %s, but the attestor %s either had no key %s in use at that time, "+
 		"or has declared that key stolen",

@@ -39,10 +39,10 @@ func (p *Party) inactiveCompanyError(id registry.ID) error {
 	return Errorf(GranteeInactive, "%s is not an active, accredited company", id)
 }
 
-// ActiveProvider reports whether the party is proved to be an active, accredited provider.
+// ActiveProvider reports whether a verified proof shows the party to be an active, accredited provider.
 func (p *Party) ActiveProvider() bool { return p.Unproved == nil && p.active(registry.RoleProvider) }
 
-// ActiveAttestor reports whether the party is proved to be an active, accredited attestor.
+// ActiveAttestor reports whether a verified proof shows the party to be an active, accredited attestor.
 func (p *Party) ActiveAttestor() bool { return p.Unproved == nil && p.active(registry.RoleAttestor) }
 
 // Lists reports whether the party's record lists key for the given use, and the key is not retired.
@@ -51,7 +51,8 @@ func (p *Party) Lists(key jws.Multikey, use registry.Use) bool {
 	return ok && k.Retired == nil
 }
 
-// key finds a key by its value. Matching by ID would be unsafe, because a thief can list another key under the same ID.
+// key finds a key by its public key, not by its ID. Matching by ID would be unsafe, because a thief can list another key under
+// the same ID.
 func (p *Party) key(key jws.Multikey, use registry.Use) (registry.Key, bool) {
 	if p.Record != nil {
 		for _, k := range p.Record.Keys {
@@ -140,8 +141,8 @@ func Check(g *Content, f *Facts) error {
 	return checkFrequency(g, f)
 }
 
-// CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate can
-// reject an ended grant without querying a registry.
+// CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate can reject a grant that has
+// ended without a registry lookup.
 func CheckScope(g *Content, f *Facts) error {
 	linksOnly := f.Path == "" && f.Action == "" && g.LinksAlone()
 	switch d := f.Deposit; {

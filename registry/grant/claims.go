@@ -57,7 +57,7 @@ func kindOf(vct string) (LinkKind, error) {
 // VCT returns the kind's credential type, as it appears in a JWT's vct claim.
 func (k LinkKind) VCT() string { return vctPrefix + string(k) }
 
-// Claims returns the names of the claims that the kind may have.
+// Claims returns the names of the claims that a link of this kind may have.
 func (k LinkKind) Claims() []string { return slices.Clone(linkKinds[k].claims) }
 
 func (k LinkKind) checkName(claim string) error {
@@ -118,7 +118,8 @@ var linkClaims = map[string]struct {
 		"some of street_address, postal_code, locality, region, country and formatted, each " + textForm, isAddress},
 }
 
-// withClasses returns p with the data classes of these claims added. The company's accredited use must cover them too.
+// withClasses returns p with the data classes of these claims added, because the company's accredited use must cover those
+// classes too.
 func (p Permission) withClasses(claims []string) Permission {
 	for _, claim := range claims {
 		if class := dpv.PersonalDataPrefix + linkClaims[claim].class; !slices.Contains(p.Class, class) {

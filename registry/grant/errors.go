@@ -50,7 +50,7 @@ type Error struct {
 	Provider   registry.ID   // if Replaced: the successor's provider
 	Successor  Name          // if Replaced: the successor's ID
 	Exp        int64         // if Expired: the grant's expiry, in seconds since 1970; 0 if unknown
-	Ended      bool          // for a revocation or a replacement: the gate has ended the grant, and only the receipt is missing
+	Ended      bool          // a revocation or replacement has ended the grant, and only its receipt is missing
 
 	// Cause holds the code that CauseCode returns. errors.Is ignores it.
 	Cause error
@@ -64,8 +64,8 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the reason, for errors.Is.
 func (e *Error) Unwrap() error { return e.Reason }
 
-// CauseCode returns a stable code for why the request failed, such as "disk-full", or "" if there is none. New codes may be
-// added, and the absence of a code implies nothing.
+// CauseCode returns a stable code for why the request failed, such as "disk-full". New codes may be added. An empty result means
+// that the cause is unknown: it may still be one that has a code.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As find the cause code in Cause, for use within this module. It matches no other target.

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// fuzzParts fuzzes the decoded header and payload of the JWS seed. It keeps the signature, so only the seed verifies.
+// fuzzParts fuzzes the decoded header and payload of a seed JWS. It keeps the seed's signature, so any changed input fails
+// verification.
 func fuzzParts(f *testing.F, seed string, parse func(t *testing.T, text string)) {
 	parts := strings.Split(seed, ".")
 	f.Add(must(jws.DecodeBase64(parts[0])), must(jws.DecodeBase64(parts[1])))
@@ -25,7 +26,8 @@ func wantPlainText(t *testing.T, w grant.Words) {
 	}
 }
 
-// A grant that parses has a plain description, does not make Check panic, and can be signed again. Only the seed verifies.
+// Any grant that parses is described in plain text, does not make Check panic, and can be signed again. Only the unchanged seed
+// has a valid signature.
 func FuzzGrant(f *testing.F) {
 	fuzzParts(f, exampleGrant().Text(), func(t *testing.T, text string) {
 		g, err := grant.Parse(text)
@@ -44,7 +46,8 @@ func FuzzGrant(f *testing.F) {
 	})
 }
 
-// A request that parses has a plain description, and approving it produces a matching grant. Only the seed passes Check.
+// Any request that parses is described in plain text, and approving it produces a matching grant. Only the unchanged seed passes
+// Check.
 func FuzzRequest(f *testing.F) {
 	fuzzParts(f, exampleRequest().Text(), func(t *testing.T, text string) {
 		r, err := grant.ParseLink("https://wallet.example/#request=" + text)

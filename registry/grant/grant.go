@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Anyone takes the place of the company's ID in an open grant.
+// Anyone is used instead of a company's ID in an open grant, which lets anyone read.
 const Anyone registry.ID = "anyone"
 
 // Grantee is the company that receives a grant. Selling the company raises its epoch, so the buyer inherits no grants.
@@ -45,8 +45,8 @@ type Grant struct {
 // Open reports whether this is an open grant, which lets anyone read.
 func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
 
-// Sign signs the content and returns the grant. It sets V and Iss, and Jti if that is empty. The signer must use one of the
-// passport's grant keys. It returns the same errors as Parse.
+// Sign signs the content and returns the grant. It sets V and Iss, and fills in Jti if it is empty. The signer must use one of
+// the passport's grant keys. Sign returns the same errors as Parse.
 func (c Content) Sign(by Signer) (*Grant, error) {
 	c.V = 1
 	c.Iss = by.ID
@@ -93,7 +93,7 @@ func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
 	return key, err
 }
 
-// Successor returns the content of a grant that replaces g, starting at now, with the same lifetime. To
+// Successor returns the content of a grant that replaces g. The new grant starts at the given time, and has the same lifetime. To
 // move to another vault, set Aud and Paths in the result.
 func (g *Grant) Successor(now time.Time) Content {
 	c := g.Content
@@ -105,7 +105,7 @@ func (g *Grant) Successor(now time.Time) Content {
 	return c
 }
 
-// Succeeds checks that c is a valid successor of the grant whose ID is name and whose content is old. The error's kind is
+// Succeeds checks that c is a valid successor of an earlier grant, given that grant's ID and content. The error's kind is
 // Invalid.
 func (c *Content) Succeeds(name Name, old *Content) error {
 	moreShapes := old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes))

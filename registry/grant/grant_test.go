@@ -78,7 +78,7 @@ func TestCheckReturnsHighestPriorityReason(t *testing.T) {
 	}
 }
 
-// Accesses stores only the last few times. Its decisions must equal those made from a list of all accesses.
+// Accesses stores only the last few access times. Check must reach the same decisions as a model that keeps all of them.
 func TestFrequencyLimitMatchesReferenceModel(t *testing.T) {
 	base := exampleGrant().Content
 	rapid.Check(t, func(t *rapid.T) {
@@ -198,7 +198,7 @@ func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 	payload := string(must(jws.DecodeBase64(strings.Split(exampleRequest().Text(), ".")[1])))
 
-	// Each case sets the header, or replaces old with new in the payload.
+	// Each case sets the header, or replaces the text c.old with c.new in the payload.
 	cases := []struct{ header, old, new, wantText string }{
 		// This one is valid: EdDSA is accepted as the algorithm's name, and other OAuth members are ignored.
 		{header: `"alg":"EdDSA","kid":"sign-1"`, old: `"state"`, new: `"scope":"openid","nbf":1.5,"state"`},

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// jwt is a request or an assertion. Third-party libraries produce these, so they are parsed more leniently
-// than registry/DESIGN.md requires. That is safe because neither is stored or identified by its hash.
+// jwt is a request or an assertion. Third-party libraries produce these, so they are parsed more leniently than
+// registry/DESIGN.md requires. That is safe because they are not stored, and are never identified by their hash.
 type jwt struct {
 	header struct {
 		Alg  string         `json:"alg"`

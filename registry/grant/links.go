@@ -156,8 +156,8 @@ func (c *Content) checkLinks() error {
 	return nil
 }
 
-// Answers checks that the grant carries exactly the requested identity links, and discloses no other claims. It does not verify
-// the links. The error's kind is Invalid.
+// Answers checks that the grant carries exactly the requested identity links, and discloses only claims that were requested. It
+// does not verify the links. The error's kind is Invalid.
 func (c *Content) Answers(asked []LinkAsk) error {
 	shown, err := Ask{Links: asked}.LinksIn(c)
 	if err != nil {

@@ -42,7 +42,7 @@ func bankParty() grant.Party {
 }
 
 // An attestation is a JWS followed by its disclosures, each part ending in "~". Show keeps only the named claims' disclosures.
-// The cases map a malformed attestation to a substring of its error.
+// Each case maps a malformed attestation to a substring of the expected error.
 func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	other := must(bankClaims().Sign(bank))
@@ -50,7 +50,7 @@ func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, bankClaims())
 	}
 
-	// bare is the attestation without disclosures. The variable own holds its IBAN disclosure, and foreign holds the IBAN
+	// The variable "bare" is the attestation without disclosures, "own" is its IBAN disclosure, and "foreign" is the IBAN
 	// disclosure of another attestation.
 	bare := a.Show()
 	own := strings.TrimPrefix(a.Show("iban"), bare)
@@ -133,8 +133,8 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 	}
 }
 
-// An attestation is valid for its 90 days if an active attestor signed it with a key that was valid at the time. It stays valid
-// if the key is retired later, but not if the key is declared stolen. Cases without want are valid.
+// An attestation is valid for 90 days if an active attestor signed it with a key that was valid at the time. It stays valid if
+// the key is retired later, but not if the key is declared stolen. A case whose want field is empty must verify.
 func TestAttestationRequiresValidTimeAttestorAndKey(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	hour := registry.MillisOf(now.Add(time.Hour))
@@ -189,7 +189,8 @@ func linkOnlyAsk() grant.Ask {
 	return a
 }
 
-// A request for identity links keeps its terms when signed, needs accreditation for its claims, and must be well-formed.
+// A request for identity links has the same terms after it is signed and parsed. It must be well-formed, and the company must be
+// accredited for its claims.
 func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	r := must(linkOnlyAsk().Sign(shop, now, time.Minute))
 	accredited := shopParty()
@@ -234,8 +235,8 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	}
 }
 
-// The request asks for one bank link of substantial assurance, with the IBAN and optionally the name. Text discloses all
-// claims, and Show only the named ones. "<nil>" means no error.
+// The request asks for one bank link of substantial assurance, with the IBAN and optionally the name. Attestation.Text discloses
+// all claims, and Attestation.Show only the named ones. "<nil>" means no error.
 func TestGrantMustCarryExactlyTheRequestedIdentityLinks(t *testing.T) {
 	signed := func(edit func(*grant.Attested)) string {
 		a := bankClaims()

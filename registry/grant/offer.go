@@ -55,8 +55,8 @@ type offerClaims struct {
 	Details     []jsontext.Value `json:"authorization_details"`
 }
 
-// Sign signs the listing and returns the offer, valid from now for the given duration. The signer must use one of the company's
-// signing keys. It returns the same errors as ParseOffer.
+// Sign signs the listing and returns the offer, which is valid for the given duration from now. The signer must use one of the
+// company's signing keys. Sign returns the same errors as ParseOffer.
 func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
 	if l.State != "" || l.Nonce != "" {
 		return nil, invalid("an offer is for anybody, so it must not have the field 'state' or 'nonce', " +
@@ -142,9 +142,8 @@ func (c *offerClaims) check() error {
 // Text returns the offer as it was signed.
 func (o *Offer) Text() string { return o.jwt.text }
 
-// Check validates an offer. A wallet host calls it before forwarding the offer, and a wallet before letting the
-// holder accept it. company is the verified record of o.Company. It returns Expired, or the same errors as
-// Request.Check.
+// Check validates an offer. A wallet host calls it before forwarding the offer, and a wallet calls it before letting the holder
+// accept. The company argument is the verified record of o.Company. Check returns Expired, or the same errors as Request.Check.
 func (o *Offer) Check(company Party, now time.Time) error {
 	switch {
 	case !now.Before(o.Expires):
@@ -170,14 +169,14 @@ func (o *Offer) VerifyAt(ring registry.Keyring) error {
 }
 
 // Request turns the offer into a request to one holder. The request has an empty State, and a new random nonce that includes the
-// offer's ID. Its Text method returns the offer's text.
+// offer's ID. The request's Text method returns the offer's text.
 func (o *Offer) Request() *Request {
 	r := &Request{Ask: o.Ask, Company: o.Company, Expires: o.Expires, jwt: o.jwt}
 	r.Nonce = "offer:" + o.ID + ":" + rand.Text()
 	return r
 }
 
-// OfferID returns the id of the offer that the grant accepts, or "" if its nonce names none.
+// OfferID returns the ID of the offer that the grant accepts, or "" if the grant's nonce includes no offer ID.
 func (c *Content) OfferID() string {
 	if parts := strings.Split(c.Nonce, ":"); len(parts) == 3 && parts[0] == "offer" && registry.ValidLabel(parts[1]) {
 		return parts[1]
@@ -210,11 +209,11 @@ type OfferLine struct {
 	Err    error  // why a wallet ignores the line
 }
 
-// CheckOffers validates each line of a company's offers file. It skips a byte order mark, empty lines and lines that
-// start with #. If several valid offers have the same ID, the first wins.
+// CheckOffers validates each line of a company's offers file. It skips a byte order mark, empty lines and lines that start with
+// #. If several valid offers have the same ID, the first wins.
 //
-// To bound the number of signature checks, it reads only the first MaxOffers remaining lines, valid or not. One
-// extra entry reports that the file has more.
+// To bound the number of signature checks, it reads at most MaxOffers of the other lines, valid or not. If the file has more, the
+// result ends with an extra entry that says so.
 func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []OfferLine {
 	var all []OfferLine
 	number := 0

@@ -26,7 +26,7 @@ func payloadOf(text string) string {
 	return string(must(jws.DecodeBase64(strings.Split(text, ".")[1])))
 }
 
-// offerWith signs the example offer again, after replacing old with new in its payload.
+// offerWith makes one text replacement in the example offer's payload, and signs the result.
 func offerWith(by grant.Signer, typ, old, new string) string {
 	payload := strings.Replace(payloadOf(exampleOffer().Text()), old, new, 1)
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, []byte(payload))).Compact()

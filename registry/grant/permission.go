@@ -30,7 +30,7 @@ const (
 )
 
 // Permission is the access that a company requests and a grant gives. The gate enforces Actions, Class, Shapes, Since and
-// Frequency, which are all empty in a links-only grant. The other fields are the company's signed promises.
+// Frequency. The other fields are the company's signed promises. In a links-only grant, all the enforced fields are empty.
 type Permission struct {
 	Actions       []Action           `json:"actions,omitempty"`
 	Class         []string           `json:"class,omitempty"`  // DPV classes of personal data
@@ -41,8 +41,8 @@ type Permission struct {
 	Terms         *Terms             `json:"terms,omitzero"`
 	Consideration *Consideration     `json:"consideration,omitzero"`
 
-	// Shapes limits access to files with records of these shapes: see Shows. Since is then the first month covered, such as
-	// "2026-01", or empty for all months.
+	// Shapes limits access to files that hold records of these shapes: see Shows. If Shapes is set, Since is the first month
+	// covered, such as "2026-01", or empty for all months.
 	Shapes []string `json:"shapes,omitempty"`
 	Since  string   `json:"since,omitzero"`
 }
@@ -84,7 +84,7 @@ func (p Permission) Equal(o Permission) bool {
 // all of them.
 func (p Permission) Covers(class []string) bool { return len(class) > 0 && subset(class, p.Class) }
 
-// within reports whether one of the accredited uses allows p for a grant that lasts life seconds.
+// within reports whether one of the accredited uses allows p for a grant with the given lifetime, in seconds.
 func (p Permission) within(uses []registry.Purpose, life int64) bool {
 	return slices.ContainsFunc(uses, func(u registry.Purpose) bool {
 		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.exceededBound(u.Max, life) == ""
@@ -135,7 +135,7 @@ func subset(some, all []string) bool {
 	return !slices.ContainsFunc(some, func(s string) bool { return !slices.Contains(all, s) })
 }
 
-// check validates p's format. open is true for an open grant.
+// check validates p's format. Its argument says whether p belongs to an open grant.
 func (p Permission) check(open bool) error {
 	if len(p.Actions) == 0 {
 		return invalid("the permission's field 'actions' is empty: expected read, append or both")

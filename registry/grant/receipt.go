@@ -18,8 +18,8 @@ const (
 	EventRevoked  Event = "revoked"
 	EventReplaced Event = "replaced"
 
-	// EventRestored says that the gate was restored from a backup, and may have lost receipts after Prev. Its Seq
-	// is higher than that of any lost receipt.
+	// EventRestored says that the gate was restored from a backup, and may have lost the receipts that followed Prev. This
+	// receipt's Seq is higher than that of any lost receipt.
 	EventRestored Event = "restored"
 )
 

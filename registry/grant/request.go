@@ -57,8 +57,8 @@ type requestClaims struct {
 	Details      []jsontext.Value `json:"authorization_details"`
 }
 
-// Sign signs a as a request that is valid from now for the given duration. The signer must use one of the company's signing keys.
-// It returns the same errors as ParseRequest.
+// Sign signs the Ask, and returns a request that is valid for the given duration from now. The signer must use one of the
+// company's signing keys. Sign returns the same errors as ParseRequest.
 func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, error) {
 	details, err := a.details()
 	if err != nil {
@@ -229,9 +229,9 @@ func (r *Request) Link(wallet string) string {
 	return wallet + "#request=" + r.Text()
 }
 
-// Check validates a request before a wallet shows it. company is the verified record of r.Company. If Check
-// fails, the wallet must not redirect to RedirectURI. The error is an *Error, or of kind Invalid (validity
-// period), BadSignature or Forbidden (redirect_uri).
+// Check validates a request before a wallet shows it. The company argument is the verified record of r.Company. If Check fails,
+// the wallet must not redirect to RedirectURI. The error is an *Error, or of kind Invalid (validity period), BadSignature or
+// Forbidden (redirect_uri).
 func (r *Request) Check(company Party, now time.Time) error {
 	if company.Unproved != nil {
 		return company.Unproved
@@ -305,8 +305,8 @@ func (r *Request) redirectURL(answer string) string {
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }
 
-// AnsweredBy checks that the grant g matches a, the terms that company requested. It does not verify the grant's identity links.
-// The error's kind is Invalid.
+// AnsweredBy checks that the grant g matches the terms that the given company requested in this Ask. It does not verify the
+// grant's identity links. The error's kind is Invalid.
 func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	a.Since = max(a.Since, g.Since) // the holder may choose a later month
 	switch {

@@ -20,8 +20,8 @@ var (
 // ValidMonth reports whether s is a month such as "2026-03". Months compare as strings.
 func ValidMonth(s string) bool { return monthPattern.MatchString(s) }
 
-// SplitFileName splits a name of the form SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson. The second form has no
-// month or source. SHAPE can be any valid label, and need not be a known shape.
+// SplitFileName splits a name of the form SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson. The second form has no month or
+// source. SHAPE can be any valid label, and need not be a known shape.
 func SplitFileName(name string) (shape, month, source string, ok bool) {
 	m := filePattern.FindStringSubmatch(name)
 	if m == nil || !registry.ValidLabel(m[1]) {
@@ -30,9 +30,9 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 	return m[1], m[2], m[3], true
 }
 
-// Shows reports whether p covers the named file in a strand. Without Shapes, it covers all files. With Shapes, it covers those
-// shapes' current files, and their monthly files from Since onwards. The name must then match one of the forms of SplitFileName
-// exactly.
+// Shows reports whether p covers the named file in a strand. Without Shapes, p covers all files. With Shapes, it covers each
+// listed shape's current.ndjson, and its monthly files from Since onwards. The name must then match one of the forms of
+// SplitFileName exactly.
 func (p Permission) Shows(name string) bool {
 	if len(p.Shapes) == 0 {
 		return true

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A grant can be limited to some shapes (types of record, such as purchase), and to the records since a month.
+// A grant can be limited to some shapes (types of record, such as "purchase"), and to the records from a given month on.
 
 func TestParseValidatesShapesAndStartMonth(t *testing.T) {
 	var vectors struct {

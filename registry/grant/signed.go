@@ -57,8 +57,9 @@ func (s Signer) sign(typ string, content any) (jws.Message, error) {
 	return jws.Sign(s.Key, string(s.ID)+"#"+s.KeyID, typ, payload)
 }
 
-// parseStrict parses a JWS of type typ by the rules of registry/DESIGN.md, and decodes its payload into content. No log commits
-// to these objects, so it accepts both forms of an ES256 signature. The returned message has the low-S form.
+// parseStrict parses a JWS of type typ by the rules of registry/DESIGN.md, and decodes its payload into content. It accepts both
+// the low-S and the high-S form of an ES256 signature, because no log stores a hash of these objects. The returned message has
+// the low-S form.
 func parseStrict(text, typ string, content any) (jws.Message, error) {
 	m, err := jws.Parse(jws.Normalize([]byte(text)), MaxText)
 	if err != nil {

@@ -33,8 +33,8 @@ type SignInContent struct {
 	Grant    Name        `json:"grant,omitzero"`
 }
 
-// SignIn is a holder's signed statement that the holder is responding to a company's request now. It is well-formed,
-// but may still be forged: see Verify. Do not modify it.
+// SignIn is a holder's signed response to a company's request, which shows that the holder is present. It is well-formed, but may
+// still be forged: see Verify. Do not modify it.
 type SignIn struct {
 	SignInContent
 	KeyID   string // the passport's signing key, according to the header
@@ -160,8 +160,8 @@ func (c *SignInContent) Answers(r *Request, now time.Time) error {
 	return nil
 }
 
-// Verify checks the signature, and returns the signing key. The passport's verified record must list it as a
-// grant key that is not retired. The error is KeyGone, or of kind BadSignature.
+// Verify checks the signature, and returns the signing key. The passport's verified record must list that key as a grant key, and
+// the key must not be retired. The error is KeyGone, or of kind BadSignature.
 func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 	key, public, err := lookupKey(s.Iss, passport, s.KeyID, registry.UseGrant)
 	switch {

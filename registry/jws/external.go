@@ -6,15 +6,15 @@ import (
 	"math/big"
 )
 
-// ErrExternalSigner is wrapped by the error from [PrivateKey.Sign] if an [ExternalKey]'s signer returned no valid signature. The
-// same call can succeed once the signer works again.
+// ErrExternalSigner means that an [ExternalKey]'s signer returned no valid signature. [PrivateKey.Sign] wraps it in its error.
+// The same call can succeed once the signer works again.
 var ErrExternalSigner = errors.New("the key's signer failed")
 
 // ExternalKey returns a key whose secret is held outside this process, for example in a hardware module.
 //
-// sign receives the signing input, and returns 64 bytes. For P-256 they are r‖s, and s may be high. sign must be safe for
-// concurrent use. To reject an input permanently, it returns an [*Error]. Each signature is verified before use, so a faulty
-// device cannot put a bad signature into a log.
+// The sign function receives the signing input, and returns 64 bytes. For P-256 they are r‖s, and s may be high. The function
+// must be safe for concurrent use. To reject an input permanently, it returns an [*Error]. Each signature is verified before use,
+// so a faulty device cannot put a bad signature into a log.
 func ExternalKey(public PublicKey, sign func(signingInput []byte) ([]byte, error)) PrivateKey {
 	return PrivateKey{public: public, external: sign}
 }

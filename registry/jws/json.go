@@ -79,7 +79,8 @@ func scanJSON(data []byte) (at int, what string) {
 	return 0, ""
 }
 
-// closingQuote returns the offset of the quote that ends the string which begins at open, or len(data).
+// closingQuote returns the offset of a string's closing quote, given that of its opening quote. It returns len(data) if there is
+// none.
 func closingQuote(data []byte, open int) int {
 	for i := open + 1; ; i++ {
 		n := bytes.IndexByte(data[i:], '"')
@@ -106,8 +107,8 @@ func numberByte(c byte) bool {
 	return '0' <= c && c <= '9'
 }
 
-// pointerAt returns the JSON pointer of the value at the given byte offset, as an error message prefix. It runs only for errors,
-// so parsing data again is acceptable.
+// pointerAt returns the JSON pointer of the value at the given byte offset, as an error message prefix. It parses the data a
+// second time, which is acceptable because it runs only after an error.
 func pointerAt(data []byte, at int) string {
 	dec := jsontext.NewDecoder(bytes.NewReader(data))
 	for dec.InputOffset() <= int64(at) {

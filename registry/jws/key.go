@@ -87,8 +87,8 @@ func ParseMultikey(s string) (PublicKey, error) {
 		return PublicKey{}, invalid("key %s: %v", quoted(s), err)
 	}
 
-	// s is canonical: base58 encodings of the same bytes can differ only in leading 1s. Each of those encodes a zero byte, and no
-	// codec begins with a zero byte.
+	// The text s needs no check for canonical form. Two base58 encodings of a number can differ only in leading 1s, which decode
+	// to zero bytes, and no codec begins with a zero byte.
 	k.text = Multikey(s)
 	return k, nil
 }
@@ -138,8 +138,8 @@ func newEd25519(b []byte) (PublicKey, error) {
 		return PublicKey{}, invalid("the public key is not a point of the Ed25519 curve")
 	}
 
-	// SetBytes accepts y ≥ p, as the standard library does when it verifies. It also accepts a sign bit with
-	// x = 0, but these points have order 1 or 2, and the subgroup check refuses them.
+	// SetBytes accepts y ≥ p, as the standard library does when it verifies, so check for that here. SetBytes also accepts x = 0
+	// with the sign bit set, but such points have order 1 or 2, and the subgroup check refuses them.
 	if !belowFieldPrime(b) {
 		return PublicKey{}, invalid("the public key is not the canonical encoding of its Ed25519 point: y is not below 2^255-19")
 	}

@@ -97,7 +97,7 @@ func TestParseMultikeyAcceptsPublishedTestKeys(t *testing.T) {
 	}
 }
 
-// A Multikey is "z" and the base58 of a codec number and a key. Only Ed25519 and compressed P-256 keys are accepted.
+// A Multikey is "z", followed by a codec number and a key in base58. Only Ed25519 and compressed P-256 keys are accepted.
 func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(Ed25519)
@@ -286,8 +286,8 @@ func TestEd25519KeyMustBeCanonicalPrimeOrderPoint(t *testing.T) {
 	refused("minus zero at y = -1", minus, "")
 }
 
-// The test checks belowFieldPrime for values close to the prime. As the reference, an encoding is canonical if its point
-// re-encodes to the same bytes.
+// The test checks belowFieldPrime for values close to the prime. It gets the expected result by decoding and re-encoding the
+// point: a canonical encoding comes back unchanged.
 func TestNonCanonicalYCoordinateIsDetected(t *testing.T) {
 	t.Parallel()
 	seen := map[bool]int{}

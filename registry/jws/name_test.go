@@ -23,8 +23,7 @@ func libraryName(tb testing.TB, code uint64, input []byte) string {
 	return s
 }
 
-// The name of some bytes is their SHA-256 multihash in lower-case base32, after the prefix "b". ParseName returns the
-// digest.
+// NameOf returns "b", followed by the input's SHA-256 multihash in lower-case base32. ParseName returns the digest.
 func TestHashNameAgreesWithMultihashLibrary(t *testing.T) {
 	t.Parallel()
 	// The SHA-256 of "abc" (FIPS 180-2), encoded with Python's hashlib and base64 modules.
@@ -58,7 +57,8 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 	t.Parallel()
 	good := NameOf([]byte("abc"))
 
-	// The last character of 34 bytes has three unused bits. They are zero in a, i, q and y.
+	// When 34 bytes are encoded in base32, the last character has three unused bits. They are zero in the characters a, i, q and
+	// y.
 	last := strings.IndexByte(nameAlphabet, good[NameLen-1])
 	long, err := multihash.Encode(make([]byte, 32), multihash.SHA3_256)
 	if err != nil {
@@ -105,8 +105,8 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 	}
 }
 
-// The two bytes before the digest must be 0x12 0x20. Some other values also form valid multihashes, for another hash function or
-// with a longer code, and must be rejected.
+// The two bytes before the digest must be 0x12 0x20. Other values must be rejected, even if they form a valid multihash, such as
+// one for another hash function or one with a longer code.
 func TestParseNameAcceptsOnlySHA256Prefix(t *testing.T) {
 	t.Parallel()
 	for prefix := range 1 << 16 {

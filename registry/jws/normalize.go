@@ -12,10 +12,10 @@ import (
 // libraries produce the high-S form for half of their signatures. Both forms are equivalent, and the message's name does not
 // change. The disclosures of an SD-JWT may follow the JWS.
 //
-// Call Normalize on a JWS received from its signer, and store the result. Do not call it on a JWS from a log or a proof, whose
-// hashes cover the signature.
+// Call Normalize on a JWS received from its signer, and store the result. Do not call it on a JWS from a log or a proof, because
+// their hashes cover the exact signature.
 //
-// Any other input, including a malformed JWS, is returned unchanged. The input is never modified.
+// Input that has no high-S ES256 signature, including a malformed JWS, is returned unchanged. The input is never modified.
 func Normalize(text []byte) []byte {
 	compact, _, _ := bytes.Cut(text, []byte("~"))
 	start := bytes.LastIndexByte(compact, '.') + 1

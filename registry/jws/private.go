@@ -31,10 +31,10 @@ const pemType = "PRIVATE KEY"
 // Multikey. The zero value holds no key. It is safe for concurrent use.
 type PrivateKey struct {
 	public PublicKey
-	// secret is a function so that fmt cannot print the key. For an unexported field, fmt ignores String methods and prints the
-	// contents; with a wrong verb (%s) it even follows pointers. For a function it prints only the address.
+	// The secret is held in a function so that fmt cannot print it. For an unexported field, fmt ignores String methods and
+	// prints the contents; with a wrong verb (%s) it even follows pointers. For a function it prints only the address.
 	secret func() secret
-	// external signs in place of secret, if it is set.
+	// If external is set, it signs, and the secret field is unused.
 	external func(signingInput []byte) ([]byte, error)
 }
 
@@ -117,9 +117,9 @@ func newPrivateKey(key any) (PrivateKey, error) {
 	return k, nil
 }
 
-// PEM returns the key in the form that [ParsePrivateKey] reads. Its bytes must never change for a given key: wallets derive from
-// them the secret that distinguishes decoys from strands (registry/wallet/decoys.go). The error's kind is Invalid for the zero
-// value and for an [ExternalKey].
+// PEM returns the key in the form that [ParsePrivateKey] reads. The bytes for a given key must never change, because wallets
+// derive a secret from them to distinguish decoys from strands (registry/wallet/decoys.go). The error's kind is Invalid for the
+// zero value and for an [ExternalKey].
 func (k PrivateKey) PEM() ([]byte, error) {
 	if k.IsExternal() {
 		return nil, invalid("the key %s is kept by an agent or a hardware module, but this use needs a key in a file", k.public)

@@ -7,7 +7,7 @@ import (
 
 // inPrimeOrderSubgroup reports whether p has the prime order ℓ: it is in the subgroup of that order, and is
 // not the identity. p must have Z = 1, as SetBytes leaves it. This costs two exponentiations in the field, a
-// quarter of multiplying p by ℓ (BenchmarkSubgroup). The tests compare the results with that multiplication.
+// quarter of the cost of multiplying p by ℓ (BenchmarkSubgroup). The tests compare the results with that multiplication.
 //
 // The points of the curve are a cyclic group E of order 8ℓ, and the subgroup is 8E. A Tate pairing with a
 // point of small order shows which coset contains p, without multiplying p (D. Koshelev, "Subgroup

@@ -8,8 +8,8 @@ import (
 	"filippo.io/edwards25519"
 )
 
-// ofPrimeOrder checks p by the definition: ℓp is the identity, and p is not. The library reduces scalars modulo ℓ, so it cannot
-// multiply by ℓ. The function checks the equivalent condition (ℓ-1)p = -p instead.
+// ofPrimeOrder checks p by the definition: ℓp is the identity, and p itself is not. The library reduces scalars modulo ℓ, so it
+// cannot multiply by ℓ. The function checks the equivalent condition (ℓ-1)p = -p instead.
 func ofPrimeOrder(tb testing.TB, p *edwards25519.Point) bool {
 	tb.Helper()
 	one, err := edwards25519.NewScalar().SetCanonicalBytes(append([]byte{1}, make([]byte, 31)...))
@@ -42,8 +42,8 @@ func affine(tb testing.TB, p *edwards25519.Point) *edwards25519.Point {
 	return q
 }
 
-// TestSubgroupCheckAgreesWithScalarMultiplication compares inPrimeOrderSubgroup, which uses a pairing, with the definition. It tries
-// points p of every order, and -p.
+// TestSubgroupCheckAgreesWithScalarMultiplication compares inPrimeOrderSubgroup, which uses a pairing, with the definition. It
+// tries points of every order, and their negatives.
 func TestSubgroupCheckAgreesWithScalarMultiplication(t *testing.T) {
 	t.Parallel()
 	small := torsion(t)

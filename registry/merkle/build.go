@@ -16,7 +16,7 @@ func BuildMap(size int64, rows Rows, save SaveBucketFunc) (Map, error) {
 }
 
 // LoadMap rebuilds the map for the given log size from the saved bucket hashes, so that a starting node reads only about one
-// short row per ten subjects. The iterator next must return the buckets sorted by name, and a nil name at the end. The caller
+// short row per ten subjects. Successive calls of next must return the buckets sorted by name, and then a nil name. The caller
 // must compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a valid map.
 func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, error) {
 	l := loader{next: next}

@@ -5,7 +5,7 @@
 // The package is pure computation. It reads through the small interfaces [Tiles] and [Rows], returns the data that must be
 // stored, and has no I/O, clock or goroutine. So a node, an auditor and a verifier run the same code.
 //
-// The rest of this comment specifies every byte, so that another implementation can be written from it, such as
+// The rest of this comment specifies every byte, so that it is enough to write another implementation, such as the one in
 // scripts/interop/merkle. testdata/vectors.json has examples of everything, and proofs that must be rejected. Integers are
 // big-endian, ‖ means concatenation, a number after a field is its length in bytes, and hashes are SHA-256.
 //
@@ -77,8 +77,8 @@
 //
 // The path has one 33-byte step for each inner node, from the root down: the bit index in 1 byte, and the hash of the sibling
 // subtree, which does not contain the key. A verifier hashes from the leaf node up. It also checks that the bit indexes increase,
-// that no hash is zero, and that a count is not 0. For form 2, it checks that the two keys differ, but not at any bit of the
-// path. With these checks, each subject has exactly one valid proof under a root.
+// that no hash is zero, and that a count is not 0. For form 2, it checks that the two keys differ, yet agree at every bit index
+// in the path. With these checks, each subject has exactly one valid proof under a root.
 //
 // # Example
 //
@@ -99,7 +99,7 @@
 //
 // # Storage
 //
-// A node stores one [Row] for each subject, which it needs for the chain anyway. The tree above the rows is never stored. Its
+// A node stores one [Row] for each subject, because it must keep the subject's chain. The tree above the rows is never stored. Its
 // upper levels are kept in memory, down to buckets of at most 16 subjects. A bucket is just a range of rows: an update reads the
 // ranges in which something changed, and rehashes them and the paths above them. Only each bucket's hash is stored, in a row of
 // about 40 bytes, so that a node does not have to read all subjects at startup.

@@ -44,8 +44,8 @@ type forgery struct {
 	proof []byte
 }
 
-// forgeProofs returns altered copies of a valid proof for k, all of which must be refused. The first byte of a proof is
-// its form: the subject is present, it is absent, or the map is empty.
+// forgeProofs returns altered copies of a valid proof for k. Every copy must be refused. The first byte of a proof gives its
+// form: the subject is present, the subject is absent, or the map is empty.
 func forgeProofs(proof []byte, k Key) []forgery {
 	all := []forgery{
 		{"nothing", k, nil},
@@ -132,7 +132,7 @@ func malformedTrees() (all []malformed) {
 		all = append(all, malformed{forgery{c.why, k, proof}, h})
 	}
 
-	// The last tree has a subject that is present without any leaves in the log.
+	// The last tree contains a subject whose leaf count is 0.
 	o.Count = 0
 	value = o.Value()
 	return append(all, malformed{forgery{"a count of 0", k, o.append([]byte{proofPresent})}, leafOf(&k, &value)})

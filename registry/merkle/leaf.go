@@ -72,8 +72,8 @@ const leafVersion = 1
 // valid. Leaves can be compared with ==.
 type Leaf struct{ b [LeafSize]byte }
 
-// NewLeaf returns the leaf for a log entry other than a seal. time is registry time in milliseconds since 1970. commitment is
-// SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
+// NewLeaf returns the leaf for a log entry other than a seal. The time is registry time in milliseconds since 1970. The
+// commitment is SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
 func NewLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (Leaf, error) {
 	if t == TypeSeal {
 		return Leaf{}, errorf(Invalid,

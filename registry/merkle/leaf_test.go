@@ -29,7 +29,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// An opening summarises the leaves of a subject. Each case lists their types, and the status that they result in.
+// An opening summarises the leaves of a subject. Each case lists the types of the leaves, and the resulting status.
 func TestLeafTypesDetermineSubjectStatus(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -49,7 +49,7 @@ func TestLeafTypesDetermineSubjectStatus(t *testing.T) {
 		{[]Type{TypeCreate, TypeActive, TypeUpdate, TypePending}, OrgPending | Active},
 		{[]Type{TypeCreate, TypeActive, TypeSuspended}, OrgSuspended | Active},
 		{[]Type{TypeCreate, TypeActive, TypeRevoked, TypeDeactivate}, OrgRevoked | Deactivated},
-		// For subjects other than records, the status is the number of the last leaf's type.
+		// For subjects other than records, the status is the last leaf's type number.
 		{[]Type{TypeAccepted, TypeWithdrawn}, 33},
 		{[]Type{TypeCredentialValid, TypeCredentialRevoked}, 50},
 		{[]Type{TypePolicy}, 64},

@@ -12,7 +12,8 @@ import (
 const maxSize = 1 << 60
 
 // Log is the log's Merkle tree at one size. It holds just enough to append leaves and to compute the root: at most 63 hashes. The
-// zero Log is empty. A Log is immutable, so it is safe for concurrent use, and an older one stays valid.
+// zero Log is empty. A Log is immutable, so it is safe for concurrent use, and stays valid after Append has returned a larger
+// one.
 type Log struct {
 	size int64
 	edge []Hash // roots of the largest full subtrees, left to right: one per 1 bit in size
@@ -20,8 +21,8 @@ type Log struct {
 
 // Tiles reads the hashes of a log.
 type Tiles interface {
-	// Tile returns the hashes of t, 32 bytes each. If t is partial, it may return more hashes of the same tile. t.Level is never
-	// EntriesLevel.
+	// Tile returns the hashes of t, 32 bytes each. If t is a partial tile, the result may have more hashes than t's width.
+	// t.Level is never EntriesLevel.
 	Tile(t Tile) ([]byte, error)
 }
 

@@ -174,7 +174,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 		wantKind(t, err, Invalid)
 	}
 
-	// A valid proof with other arguments, and proofs of the wrong length.
+	// Check a valid proof against the wrong arguments, and check proofs of the wrong length.
 	proof, err := log.ProveLeaf(300, tiles)
 	if err != nil {
 		t.Fatal(err)

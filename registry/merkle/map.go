@@ -14,8 +14,8 @@ type Map struct {
 	top  tree
 }
 
-// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. The field below is nil for a bucket.
-// Otherwise it holds the two children, indexed by the key's next bit.
+// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. The field named "below" holds the two
+// children, indexed by the key's next bit. It is nil for a bucket.
 type tree struct {
 	hash  Hash
 	below *[2]tree
@@ -72,14 +72,14 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 	return p.key, p.lastKey()
 }
 
-// Update returns the map for another log size. changes must list every subject whose opening differs at that size, once each, in
-// ascending key order. rows must still contain the versions for m, and may already contain the changes. save, if not nil, is
-// called for each bucket that changed.
+// Update returns the map for another log size. The changes must list every subject whose opening differs at that size, once each,
+// in ascending key order. The rows must still contain the versions for m, and may already contain the changes. If save is not
+// nil, Update calls it for each bucket that changed.
 //
 // The new size may be smaller than m's. The openings are then those that [Row.At] returns for that size. A node uses this at
 // startup, to roll the newest map back to the published one.
 //
-// The error's kind is Invalid if changes is not sorted, and Damaged if rows do not match m.
+// The error's kind is Invalid if the changes are not sorted, and Damaged if the rows do not match m.
 func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucketFunc) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
@@ -124,7 +124,7 @@ func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
 
 // bucket applies changes to one bucket, and splits the bucket if it has become too large.
 func (b *builder) bucket(old tree, p prefix, changes []Change) (tree, error) {
-	if err := b.read(p, old.hash); err != nil { // read checks the hash, so that a damaged row stays out of the next root
+	if err := b.read(p, old.hash); err != nil { // b.read checks the hash, so that a damaged row stays out of the next root
 		return tree{}, err
 	}
 	b.change(changes)
@@ -136,7 +136,8 @@ func (b *builder) bucket(old tree, p prefix, changes []Change) (tree, error) {
 }
 
 // build consumes the source's subjects whose keys begin with p, and returns their subtree. A subtree is a bucket if it has at
-// most bucketSize subjects, regardless of insertion order. old is the bucket's stored hash, or zero if there is none.
+// most bucketSize subjects, regardless of insertion order. The argument "old" is the bucket's stored hash, or zero if there is
+// none.
 func (b *builder) build(p prefix, old Hash) (tree, error) {
 	n, err := b.peek(p)
 	if err != nil {
@@ -187,8 +188,8 @@ func hashOf(s []subject) Hash {
 	return inner(bit, &left, &right)
 }
 
-// divide returns the first bit in which the sorted subjects' keys differ, and the index of the first subject in which that bit is
-// 1. s must have at least two subjects.
+// divide returns the first bit position at which the subjects' keys differ, and the index of the first subject that has a 1
+// there. The slice s must be sorted, and have at least two subjects.
 func divide(s []subject) (bit, at int) {
 	bit = differ(&s[0].key, &s[len(s)-1].key)
 	for at = 1; s[at].key.bit(bit) == 0; at++ {

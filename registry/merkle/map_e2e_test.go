@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// This runs the property tests with more random cases than a plain go test does.
+// This runs the property tests with more random cases than a plain "go test" does.
 func TestLogAndMapPropertiesWithLargeSample(t *testing.T) {
 	testkit.SetRapidChecks(t, 100)
 	t.Run("MapModel", TestMapMatchesReferenceModel)

@@ -57,8 +57,8 @@ func TestMapMatchesReferenceModel(t *testing.T) {
 	})
 }
 
-// checkBucketRanges checks that the rows within BucketRange suffice to update m to next, and that no range is larger than a
-// bucket.
+// checkBucketRanges checks that the rows within BucketRange suffice to turn the map m into the map "next", and that no range is
+// larger than a bucket.
 func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStore) {
 	t.Helper()
 	fetched := newMemStore(3)
@@ -117,8 +117,8 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 	}
 }
 
-// checkStored checks that both maps can be restored from storage, as after a restart, and that BuildMap produces the same
-// buckets.
+// checkStored checks that the newest map and the published map can both be restored from storage, as after a restart. It also
+// checks that BuildMap produces the same buckets.
 func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	t.Helper()
 	loaded, err := LoadMap(m.Size(), store.load())

@@ -10,10 +10,10 @@ const (
 // stepSize is the length of one step in a proof's path: a bit index and the sibling subtree's hash.
 const stepSize = 1 + 32
 
-// Prove returns the proof of a subject's opening, or of its absence, which CheckSubject verifies. rows must still contain the
-// versions for this map. It can read from any database snapshot that was taken while Row.With was still keeping those versions.
+// Prove returns the proof of a subject's opening, or of its absence, which CheckSubject verifies. The rows must still contain the
+// versions for this map. They can come from any database snapshot that was taken while Row.With was still keeping those versions.
 //
-// The error's kind is Damaged if rows do not match the map.
+// The error's kind is Damaged if the rows do not match the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	var steps []byte
 	t := m.top
@@ -103,8 +103,9 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 		len(proof), form)
 }
 
-// checkPath checks that steps lead from root to the leaf node that has the given key (end) and value, and that the key k takes
-// the same path. If both k and end were in the map, the path would have a step at the first bit in which they differ.
+// checkPath checks that the steps lead from the root to the leaf node whose key is "end" and that has the given value. It also
+// checks that the key k takes the same path. If both keys were in the map, the path would have a step at the first bit in which
+// they differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",

@@ -22,7 +22,7 @@ type source struct {
 
 	next   []subject // subjects that were read but not yet consumed
 	buffer []subject // backing storage for next
-	scan   bool      // a full scan is in progress, and has not reached the end
+	scan   bool      // true from the start of a full scan until its last row
 }
 
 // read fills s.next with the subjects of the bucket with the prefix p, and checks that they match the bucket's hash.

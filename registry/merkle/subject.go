@@ -31,7 +31,7 @@ func ZoneKey() Key { return sha256.Sum256([]byte("dcann-zone-v1")) }
 // bit returns bit i, 0 or 1. Bit 0 is the most significant one of the first byte.
 func (k *Key) bit(i int) int { return int(k[i/8]>>(7-i%8)) & 1 }
 
-// differ returns the first bit in which a and b differ, or 256 if they are equal.
+// differ returns the index of the first bit in which a and b differ, or 256 if they are equal.
 func differ(a, b *Key) int {
 	for i := 0; i < len(a); i += 8 {
 		if x := binary.BigEndian.Uint64(a[i:]) ^ binary.BigEndian.Uint64(b[i:]); x != 0 {
