@@ -111,7 +111,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 		t.Errorf("keyRow in node/state: the node's DID document is %v: expected %v", stored, signed)
 	}
 
-	record.expectNoticed(t, "inventory.effects", func(r registry.Record) bool {
+	record.expectNoticed(t, "walletdir.StrandInventory.effects", func(r registry.Record) bool {
 		return len(inv.PreviewEffects(registry.Content{Act: registry.Update, Record: &r})) > 0
 	})
 
@@ -119,7 +119,7 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 		return recorddiff.FactsOfRecord(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
 			Organisation: new(wire.AccreditationStatus), AccreditedUses: r.Uses})
 	}
-	record.expectNoticed(t, "recorddiff.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
+	record.expectNoticed(t, "recorddiff.FactsOfRecord", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
 		".Strands", ".Endpoints.Protocol") // for these two, "dcann watch" reports only that there is a new operation
 }
 
@@ -170,13 +170,13 @@ func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[re
 		next.Record.Strands = []registry.Digest{d.Digest}
 		return inv.PreviewEffects(next.Content, d)
 	}
-	strand.expectNoticed(t, "inventory.describe", func(s registry.Strand) bool {
+	strand.expectNoticed(t, "walletdir.describe", func(s registry.Strand) bool {
 		return !slices.Equal(preview(s), preview(strand.value))
 	})
 
 	answer := f.record(f.node, id)
 	facts := recorddiff.FactsOfRecord(withStrand(answer, strand.value))
-	strand.expectNoticed(t, "recorddiff.Of", func(s registry.Strand) bool {
+	strand.expectNoticed(t, "recorddiff.FactsOfRecord", func(s registry.Strand) bool {
 		return !maps.Equal(recorddiff.FactsOfRecord(withStrand(answer, s)), facts)
 	}, ".Visibility") // recorddiff sees only public strands
 

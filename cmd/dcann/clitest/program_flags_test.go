@@ -29,7 +29,7 @@ func TestEveryCommandHasEffectAnnotation(t *testing.T) {
 	effects := []string{cli.Reads, cli.Adds, cli.Commits, cli.Loses, cli.Emergency, cli.Serves}
 	for name, c := range workingCommands() {
 		if !slices.Contains(effects, c.Annotations[cli.EffectAnnotation]) {
-			t.Errorf("dcann %s declares no effect: give it the annotation cli.Effect", name)
+			t.Errorf("dcann %s declares no effect: give it the annotation cli.EffectAnnotation", name)
 		}
 		if hasYes := c.Flags().Lookup("yes") != nil; hasYes != cli.MayPrompt(c) {
 			t.Errorf("dcann %s has its own --yes: declare the effect cli.Loses or cli.Commits instead", name)

@@ -98,7 +98,7 @@ func expectNoDirectWrites(t *testing.T, root, dir string, exceptions map[string]
 			return err
 		}
 		if found := directWrites(t, textOf(root+name)); found != nil {
-			t.Errorf("%s uses %q: declare a program.Target, and call Session.Write", name, found)
+			t.Errorf("%s uses %q: declare a program.OutputKind, and call Session.Write", name, found)
 		}
 		return nil
 	})
