@@ -12,12 +12,12 @@ func RestrictFlagValues(c *cobra.Command, flag string, values ...string) {
 	program.SetChoices(c.Flag(flag), values...)
 }
 
-// RegisterFlagCompletions registers the Choices of c and its subcommands for shell completion. Call it only when the shell asks for
-// completions: cobra stores them in a global map, which keeps the whole command tree in memory.
+// RegisterFlagCompletions registers shell completions for the restricted flags of c and its subcommands. Call it only when the
+// shell asks for completions: cobra stores them in a global map, which keeps the whole command tree in memory.
 func RegisterFlagCompletions(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if values := program.ChoicesOf(f); values != nil {
-			// This fails only for a flag that two commands share, and that is therefore already registered.
+			// This fails only if the flag is already registered, which happens when two commands share it.
 			_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 		}
 	})

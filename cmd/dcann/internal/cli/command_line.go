@@ -33,9 +33,9 @@ func CommandLine(args []string) string {
 var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
 	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
 
-// checkEmpty rejects an empty value for the flags that match neverEmpty. Such a value usually comes from an unset shell variable.
-// If the flag were then treated as absent, a recovery would leave a stolen key in place. "dcann serve" accepts empty values,
-// because they override the configuration file.
+// checkEmpty rejects an empty value for the flags that match neverEmpty. Such a value usually comes from an unset shell variable,
+// and ignoring it is unsafe: a recovery would leave a stolen key in place. "dcann serve" is exempt, because an empty value there
+// overrides the configuration file.
 func checkEmpty(s *program.Session, c *cobra.Command) error {
 	if c.Name() == "serve" {
 		return nil
@@ -56,7 +56,7 @@ func CleanArgs(s *program.Session, c *cobra.Command, args []string) {
 			args[i] = program.NormaliseID(arg)
 		}
 	}
-	if c.Name() == "serve" { // serve validates its own settings
+	if c.Name() == "serve" { // "dcann serve" validates its own settings
 		return
 	}
 

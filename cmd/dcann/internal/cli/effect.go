@@ -12,7 +12,7 @@ import (
 // the value.
 const EffectAnnotation = "effect"
 
-// The values of Effect.
+// The values of EffectAnnotation.
 const (
 	Reads     = "reads, and changes nothing at another party" // its errors go through program.WrapLookupError
 	Adds      = "adds something, or makes a change that is easily redone"
@@ -28,7 +28,7 @@ const ReloadsOnSIGHUP = "reloads"
 // YesHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
 const YesHelpAnnotation = "yes"
 
-// MayPrompt reports whether c's Effect annotation allows it to prompt.
+// MayPrompt reports whether c's EffectAnnotation allows it to prompt.
 func MayPrompt(c *cobra.Command) bool {
 	return c.Annotations[EffectAnnotation] == Loses || c.Annotations[EffectAnnotation] == Commits
 }

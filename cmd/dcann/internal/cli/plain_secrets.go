@@ -6,15 +6,15 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// UnencryptedSecretsAnnotation is the annotation of a command that writes secrets and never encrypts them with a passphrase. Its value is advice
-// on how to encrypt them.
+// UnencryptedSecretsAnnotation marks a command that writes secrets and never encrypts them with a passphrase. The annotation's
+// value tells the user how to encrypt them.
 const UnencryptedSecretsAnnotation = "plain secrets"
 
 // EncryptKeysAdvice is the UnencryptedSecretsAnnotation advice for a command that generates several keys.
 const EncryptKeysAdvice = "leave it out, and encrypt the new keys afterwards with dcann key seal"
 
-// MarkWritesUnencryptedSecrets makes the root command reject --passphrase-file for c, with the given advice. A command that may need the
-// passphrase to decrypt a key calls Session.RejectUnusedPassphrase instead.
+// MarkWritesUnencryptedSecrets makes the root command reject --passphrase-file for c, with the given advice. Do not mark a
+// command that may need the passphrase to decrypt a key. Such a command calls Session.RejectUnusedPassphrase.
 func MarkWritesUnencryptedSecrets(c *cobra.Command, advice string) {
 	annotate(c, UnencryptedSecretsAnnotation, advice)
 }

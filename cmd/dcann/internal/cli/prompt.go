@@ -44,8 +44,8 @@ func (p *Prompt) RequireConfirmation(ctx context.Context, lines []string, questi
 }
 
 // ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrDeclined if the user
-// answers no. Without a terminal or --yes, it returns a usage error that says "nothing was " + done, where done is a word such as
-// "signed".
+// answers no. With neither a terminal nor --yes, it returns a usage error such as "nothing was signed". The done argument
+// supplies the last word.
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	if !p.CanConfirm() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+

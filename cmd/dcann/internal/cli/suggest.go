@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// noCommand returns the error that words[0] is not a subcommand of c.
+// noCommand returns an error saying that words[0] is not a subcommand of c.
 func noCommand(c *cobra.Command, words []string) error {
 	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], SuggestCommand(c, words))
 }
 
-// SuggestCommand returns an error message suffix that suggests commands for words[0]. It prefers commands of that exact name in
-// c's subgroups, and falls back to c's subcommands with a similar name.
+// SuggestCommand returns an error message suffix that suggests commands for the unknown name in words[0]. It first looks for that
+// exact name in c's subgroups, and then for a similar name among c's own subcommands.
 func SuggestCommand(c *cobra.Command, words []string) string {
 	if len(words) == 0 {
 		return ""
@@ -65,7 +65,7 @@ func FlagError(c *cobra.Command, err error) error {
 	return errtag.Usagef("%v: see %s --help%s", err, c.CommandPath(), hint)
 }
 
-// nearFlag returns an error message suffix that suggests c's flags with a name similar to unknown.
+// nearFlag returns an error message suffix that suggests those flags of c whose names resemble the unknown one.
 func nearFlag(c *cobra.Command, unknown string) string {
 	near := input.ClosestMatches(unknown, program.FlagNames(c.Flags()))
 	for i := range near {

@@ -15,9 +15,9 @@ import (
 // waiting, and -o also formats errors.
 var harmless = []string{"timeout", "retry", "output"}
 
-// RejectIneffectiveFlags rejects command-line flags that would have no effect: a global flag that is missing from the flag set read, or a
-// single-valued flag that is given twice with different values. Environment variables are not checked, because they apply to many
-// commands.
+// RejectIneffectiveFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a
+// single-valued flag that is given twice with different values. The read argument holds the global flags that c reads.
+// Environment variables are not checked, because they apply to many commands.
 func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
 	if c.Annotations[EffectAnnotation] == "" { // c only prints help or completions
 		return nil
@@ -65,8 +65,8 @@ var passedByUnits = map[string]string{
 	"keep":    "data dir",
 }
 
-// lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. That is allowed for every flag
-// in the systemd backup service, where a per-server variable overrides OPTIONS. Only that service passes --default-dir.
+// lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. The systemd backup service may
+// repeat any flag, because a per-server variable overrides $OPTIONS. Only that service passes --default-dir.
 func lastWins(c *cobra.Command, flag string) bool {
 	if c.Flags().Changed("default-dir") {
 		return true

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// comparisonView is the result of dcann compare show.
+// comparisonView is the result of "dcann compare show".
 type comparisonView struct {
 	Period string              `json:"period"`
 	Edges  compare.RangeBounds `json:"edges"`

@@ -168,8 +168,8 @@ func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passpo
 	return errors.Join(err, unreached, p.Vaults.CheckStrandsComplete())
 }
 
-// warnOfMoves prints a warning for each unfinished move. Its callers print this only as a side note, so they ignore unreachable
-// vaults when they list the moves.
+// warnOfMoves prints a warning for each unfinished move. The warnings are only a side note, so callers ignore unreachable vaults
+// when they build the list.
 func warnOfMoves(s *program.Session, list []holder.UnfinishedMove) {
 	for _, u := range list {
 		s.Say("WARNING: %v", u.Problem())

@@ -229,7 +229,7 @@ command also prompts for a single file.`,
 func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	path := opts.args[0]
 	strand, name := splitVaultPath(path)
-	if strand == path { // no slash; "purchases/$file" with $file unset must not delete the strand
+	if strand == path { // only a bare name deletes the strand, never "purchases/$file" with $file unset
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}

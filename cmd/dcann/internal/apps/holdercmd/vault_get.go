@@ -143,7 +143,8 @@ func hasContent(path string, download *http.Response) (bool, error) {
 	return err == nil && here == there, err
 }
 
-// targetOf returns the path for a single download, and whether a file there may be replaced. out is a file or a directory.
+// targetOf returns the local path for a single download, and whether an existing file may be replaced. The out argument names a
+// file or a directory.
 func targetOf(out, name string) (string, outfile.IfExists, error) {
 	info, err := os.Stat(out)
 	switch {

@@ -24,7 +24,7 @@ func TestDownloadReplacesFileOnlyIfNameIsIdentical(t *testing.T) {
 		"Scans/a.pdf": outfile.Refuse,
 		"new/a.pdf":   outfile.Refuse,
 		"caf\u00e9":   outfile.Replace, // the disk stores the name in NFD
-		"th\u00e9":    outfile.Refuse,  // the vault has both NFC and NFD, and the local file belongs to the latter
+		"th\u00e9":    outfile.Refuse,  // the vault has both NFC and NFD names, and the local file matches the NFD one
 		"the\u0301":   outfile.Replace,
 
 		"\u00e9t\u00e9":  outfile.Refuse, // the local file could belong to either spelling

@@ -104,8 +104,8 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 type uploads struct {
 	batch
 	strand      string
-	replace     bool            // --replace: stored records may be lost
-	taken       map[string]bool // names in the batch, in NFC, as a gate compares them
+	replace     bool            // --replace, which lets an upload delete stored records
+	taken       map[string]bool // names already in the batch, in NFC, the form that a gate compares
 	vault       *vault.Session
 	vaultFolder string
 }
@@ -189,8 +189,8 @@ func (u *uploads) add(t *transfer) error {
 	return nil
 }
 
-// list fetches the vault's entries for the files found in folders, so that unchanged files can be skipped. A file named on the
-// command line is never skipped: uploading it again repairs damage that the vault has not noticed.
+// list fetches the vault's entries for the files that were found in local folders, so that unchanged files can be skipped. A file
+// named on the command line is never skipped: uploading it again repairs damage that the vault has not noticed.
 func (u *uploads) list(ctx context.Context) error {
 	inFolders := slices.DeleteFunc(slices.Clone(u.files), func(t *transfer) bool { return t.named })
 	if len(inFolders) == 0 {
@@ -236,7 +236,7 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 	return stored, nil
 }
 
-// storedByName is like stored, but covers all uploads, and requests each file instead of listing folders.
+// storedByName is like stored, but takes every upload in the batch, and requests each file instead of listing folders.
 func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, error) {
 	stored := map[*transfer]vault.Item{}
 	for _, t := range u.files {

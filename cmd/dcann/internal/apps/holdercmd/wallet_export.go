@@ -154,8 +154,8 @@ func importWallet(s *program.Session, file string) (v walletExportView, err erro
 	return v, err
 }
 
-// readExport reads a file written by dcann wallet export. It checks the header and the size first, to reject other files without
-// reading them in full.
+// readExport reads a file written by "dcann wallet export". It checks the header and the size first, to reject other files
+// without reading them in full.
 func readExport(s *program.Session, file string) (content []byte, encrypted bool, _ error) {
 	const limit = walletexport.MaxBytes / 2 * 3 // the ASCII armor of an encrypted export adds a third
 	in := s.Stdin

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkSheetFlags rejects flags and arguments that conflict with --new-sheet or --lost-sheet. replaces is whether --new-sheet was
-// given.
+// checkSheetFlags rejects flags and arguments that conflict with --new-sheet or --lost-sheet. The replaces argument is true if
+// --new-sheet was given.
 func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	switch {
 	case !replaces && opts.lostSheet:
@@ -39,7 +39,7 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	return nil
 }
 
-// openNewSheet prepares the --new-sheet file. If the file exists, it loads the sheet from it: the file is never overwritten.
+// openNewSheet prepares the --new-sheet file. An existing file is never overwritten: its sheet is loaded instead.
 func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet, error) {
 	next := &holder.PendingRecoverySheet{File: file}
 	next.Save = func(paper sheet.Sheet) error {
@@ -72,7 +72,7 @@ func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet
 	return next, nil
 }
 
-// warnIfUnconfirmed tells the holder, after a failure, not to rely on the new sheet. next may be nil.
+// warnIfUnconfirmed tells the holder, after a failure, not to rely on the new sheet. The next argument may be nil.
 func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.PendingRecoverySheet, err error) {
 	if err == nil || next == nil || !next.IsUnconfirmed() {
 		return

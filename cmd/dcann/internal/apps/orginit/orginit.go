@@ -63,7 +63,7 @@ func (d Dir) Create(files map[string][]byte) error {
 	return nil
 }
 
-// Country returns the country of the organisation id, or the registry's country if id is empty.
+// Country returns the country of the organisation with the given id, or the registry's country if id is empty.
 func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, error) {
 	if id != "" {
 		return id.Country(), nil
@@ -72,8 +72,8 @@ func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, err
 	return at.Country, err
 }
 
-// RegisterOrg registers r as an organisation with the given name, the domain of serverURL and the signing key in SigningKeyFile. Repeating
-// the call returns the same identifier.
+// RegisterOrg registers r as an organisation. It sets the given name, the domain of serverURL, and the signing key in
+// SigningKeyFile. Repeating the call returns the same identifier.
 func (d Dir) RegisterOrg(ctx context.Context, r *registry.Record, name, serverURL, rotationKey string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {
@@ -98,7 +98,7 @@ func (d Dir) RegisterOrg(ctx context.Context, r *registry.Record, name, serverUR
 	return result.ID, err
 }
 
-// FetchOrgRecord returns the current record of the organisation id. It fails if the organisation lacks role.
+// FetchOrgRecord returns an organisation's current record. It fails if the organisation lacks the given role.
 func (d Dir) FetchOrgRecord(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
 	c, err := d.Session.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
@@ -130,8 +130,8 @@ func Render(source string, values any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// TrustSettings returns the settings that make a server trust the same registries as this command. Those settings name a trust
-// file or a zone root, whose content it adds to files.
+// TrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a trust
+// file or a zone root, which TrustSettings adds to the files map.
 func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}

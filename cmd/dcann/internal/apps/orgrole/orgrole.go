@@ -90,7 +90,7 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 	return s.Open(ctx, open)
 }
 
-// OpenRows opens the PostgreSQL database whose URL is in store (--store). If store is empty, it opens the embedded database at
+// OpenRows opens the PostgreSQL database at the URL given by --store. If that URL is empty, it opens the embedded database at
 // path. Errors omit the URL, which may contain a password.
 func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 	if store == "" {

@@ -1,4 +1,4 @@
-// Package shapecmd implements dcann shape, which shows record schemas (shapes) and validates files against them. It works
+// Package shapecmd implements "dcann shape", which shows record schemas (shapes) and validates files against them. It works
 // offline.
 package shapecmd
 

@@ -48,7 +48,8 @@ If two timelines overlap, as after starting a server on a test restore, you must
 point. It retries an unavailable bucket for 5 minutes, and resumes where it stopped; --retry changes
 that limit.`
 
-// AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Begin, Locate and Finish.
+// AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Begin, LocateBackup and
+// Finish.
 func (r *Restore) AddTo(c *cobra.Command) {
 	c.Long += restoreHelp
 	c.Args = cli.OptionalArg("SOURCE")
@@ -74,7 +75,7 @@ func (r *Restore) Begin(s *program.Session) error {
 	f := s.Command.Flags()
 	r.session = s
 	r.Print = r.printPlan
-	r.IsTestRestore = f.Changed("rehearse") // even if empty: an unset variable must not start a real restore
+	r.IsTestRestore = f.Changed("rehearse") // even if its value is empty: an unset variable must not start a real restore
 	r.TestRestore.Env = backups.Env{Now: s.Now, Say: s.Say}
 	r.TestRestore.Began = s.Now()
 	r.TestRestore.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
@@ -119,7 +120,8 @@ func (r *Restore) LocateBackup(where settings.BackupSettings, args []string) err
 	return err
 }
 
-// Finish closes the connections, records the outcome of an unattended test restore, and returns outcome with any advice added.
+// Finish closes the connections, and records the outcome of an unattended test restore. It returns the outcome error, with any
+// advice added.
 func (r *Restore) Finish(ctx context.Context, server string, outcome error) error {
 	if r.Input != nil {
 		r.Close()

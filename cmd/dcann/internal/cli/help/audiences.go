@@ -4,7 +4,7 @@ import "github.com/spf13/cobra"
 
 // audience is one kind of user.
 type audience struct {
-	name, singular string // the names for dcann help NAME
+	name, singular string // the names that "dcann help NAME" accepts
 	title          string // used in the heading of the command group
 	commands       string // commands that "dcann --help" describes, in the order of use
 	byName         string // further commands, which "dcann --help" lists only by name
@@ -22,7 +22,7 @@ Set the URL of your country's registry.
   export DCANN_REGISTRY=https://registry.example
 `
 
-// audiences lists the audiences in the order of dcann --help. Each command belongs to one audience.
+// audiences lists the audiences in the order that "dcann --help" shows them. Each command belongs to one audience.
 var audiences = []audience{{
 	name: "operators", singular: "operator", title: "registry operators",
 	commands: "cluster serve country policy backup restore zone health",

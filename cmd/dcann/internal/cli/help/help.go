@@ -52,7 +52,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // DisableFlagParsing marks a stub for a group not in this build
+			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // the stub of a group that this build omits has DisableFlagParsing
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.SuggestCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()
@@ -154,8 +154,8 @@ func Groups(c *cobra.Command) (groups []Group) {
 	return append(groups, Group{Heading: "Other Commands", Commands: rest})
 }
 
-// take removes the named commands from the list, and returns them. It skips missing names, as in a build without the
-// applications.
+// take removes the named commands from the list, and returns them. It skips names that are not in the list, as happens in a build
+// without the applications.
 func take(commands *[]*cobra.Command, names string) (taken []*cobra.Command) {
 	for name := range strings.FieldsSeq(names) {
 		if i := slices.IndexFunc(*commands, func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {

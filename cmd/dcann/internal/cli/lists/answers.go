@@ -25,7 +25,7 @@ type ItemResult struct {
 	Shown *wire.Record `json:"-"` // nil if there is no record
 }
 
-// FailedResult returns the Answer for the identifier text, whose lookup failed with err.
+// FailedResult returns the ItemResult for a failed lookup. The text argument is the identifier that was looked up.
 func FailedResult(text string, err error) ItemResult {
 	p := wire.ProblemOf(err)
 	return ItemResult{ID: text, Status: p.Status, Problem: &p}
@@ -45,8 +45,8 @@ func (a ItemResult) Failure() *registry.Error {
 // Resolver calls report with the result of each item, in order. Every item must have a valid identifier.
 type Resolver func(ctx context.Context, items []Item, report func(ItemResult) error) error
 
-// ResolveAll is like calling resolve, but also accepts items with an invalid identifier, which it reports as failed without
-// resolving them.
+// ResolveAll is like calling resolve, but also accepts items with an invalid identifier. It reports those as failed, without a
+// lookup.
 func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report func(Item, ItemResult) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found ItemResult) error {
@@ -73,7 +73,7 @@ func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report fun
 	})
 }
 
-// MapInOrder calls the function one for each item, with at most atOnce calls running concurrently. It reports the results in
+// MapInOrder calls the given function for each item, with at most atOnce calls running concurrently. It reports the results in
 // input order, and stops at the first error.
 func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (ItemResult, error),
 	report func(ItemResult) error) error {

@@ -51,8 +51,8 @@ func (l *Flags) CheckColumnFlags(s *program.Session, args []string) error {
 	return s.RejectFlags("without a list file", "column", "strand-column")
 }
 
-// IsListArg reports whether arg names a list rather than an identifier. A missing file is still a list if it has a text or
-// spreadsheet extension.
+// IsListArg reports whether arg names a list rather than an identifier. A name with a text or spreadsheet extension counts as a
+// list even if the file is missing.
 func IsListArg(arg string) bool {
 	if strings.HasPrefix(strings.ToLower(input.CleanToken(arg)), "did:") {
 		return false
@@ -69,7 +69,7 @@ type Item struct {
 	ID   registry.ID
 	Err  error // why Text is not a valid identifier
 
-	Header []string // the list's header; nil if there is none, or the item is an argument
+	Header []string // the list's header; nil if it has none, or if the item is a command-line argument
 
 	column int // index of the identifier's column
 }

@@ -32,14 +32,14 @@ func (s *spool) add(it Item) (err error) {
 		if err != nil {
 			return err
 		}
-		_ = os.Remove(s.path) // so that a killed run leaves no copy; on Windows, close removes the file
+		_ = os.Remove(s.path) // unlink now, so that a killed run leaves no copy; on Windows, close removes it
 		s.buffer = bufio.NewWriter(s.file)
 		s.encoder = gob.NewEncoder(s.buffer)
 	}
 	return s.encoder.Encode(spooled{it.Row, it.column})
 }
 
-// next returns the items in their order, and then io.EOF. No item may be added after its first call.
+// next returns the items in order, and then io.EOF. Do not add items after the first call to next.
 func (s *spool) next() (Item, error) {
 	if s.file == nil {
 		return Item{}, io.EOF

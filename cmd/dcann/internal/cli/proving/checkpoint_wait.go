@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file waits once for each country's next checkpoint, so that a list reflects a change made a moment ago. For a single
-// record, the same request does not wait, and only opens the connection.
+// This file waits once for each country's next checkpoint, so that a list reflects a change made a moment ago. A command that
+// resolves a single record sends the same request, but only to open the connection, and does not wait.
 //
 // The wait is only a convenience, and its response is ignored. If it fails, the lookup that follows contacts the same nodes, and
 // reports the cause. Only a timeout matters: a proof of absence may then be out of date.
@@ -75,9 +75,9 @@ func (p *Prover) beginCheckpointWait(ctx context.Context, trust resolver.Trust, 
 	return wait, nil
 }
 
-// checkpointClient returns a client that hedges to another node after each 2 s without a response. A single URL is listed twice,
-// because it may be a load balancer that has lost the request. Both requests share a connection, since the wait is often merely
-// slow.
+// checkpointClient returns a client that tries one more node after every 2 s without a response. If there is only one URL, the
+// client tries it twice, because it may be a load balancer that lost the request. The second request reuses the connection, since
+// the first is often just slow.
 func (p *Prover) checkpointClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {

@@ -1,2 +1,2 @@
-// Package proving locates a command's trust file or root zone, and looks up records and verifies their proofs against it.
+// Package proving looks up records, and verifies their proofs against a command's trust file or root zone, which it also locates.
 package proving

@@ -96,7 +96,7 @@ func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, 
 		again := false
 		pause := retryPause
 		for _, o := range outagesOf(id, found, err) {
-			if q.Silence > 0 && !slices.Contains(dead, o.country) { // this country may only be slow
+			if q.Silence > 0 && !slices.Contains(dead, o.country) { // this country may just be slow, so retry without the short timeout
 				q.Silence = 0
 				again = true
 			} else if p.outages.Failed(o.country, string(o.record), o.wait) {

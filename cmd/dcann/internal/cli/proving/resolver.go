@@ -103,9 +103,9 @@ func (p *Prover) nodesFor(file *proof.Trust) []string {
 	return strings.Split(p.session.Registry, ",")
 }
 
-// followZone refreshes the root zone. Meanwhile it uses the cached zone to open a connection to each country that holds one of
-// the records in the parameter first. It does so with a request that names no record, and ignores the response. For a list, that
-// request also waits for the next checkpoint.
+// followZone refreshes the root zone. While it waits, it uses the cached zone to connect to the countries of the records that
+// will be resolved first. It opens each connection with a request that names no record, and ignores the response. For a list,
+// that request also waits for the next checkpoint.
 func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.CachedZoneFollower()
@@ -125,7 +125,7 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 	return zone, err
 }
 
-// New returns a Prover. first lists the records that the command is about to resolve, if known, so that connections can be opened
+// New returns a Prover. If the command knows which records it will resolve first, it can pass them, so that connections open
 // early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must close Prover.Resolver.
 func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
 	return newProver(ctx, &Prover{session: s}, false, first)
@@ -174,7 +174,8 @@ func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duratio
 
 var cacheUnusable = errtag.New("Check that directory's owner and free space, or name another directory with --wallet.")
 
-// outcome converts a lookup's error into one for the user. current is whether the result includes every acknowledged write.
+// outcome converts a lookup error into a user-facing error. The current argument says whether the result includes every
+// acknowledged write.
 func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// FindTrust reads the first available trust file: --trust, the wallet's trust file, or the one saved in the wallet with the proof
-// of id. id may be empty. FindTrust returns cli.ErrNoTrustFile if there is none.
+// FindTrust reads the first available trust file: --trust, the wallet's trust file, or the one that the wallet saved with the
+// proof of the given record. The id may be empty. FindTrust returns cli.ErrNoTrustFile if there is none.
 func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)

@@ -50,8 +50,8 @@ func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client
 	return err
 }
 
-// FetchRecord fetches a record from c. If --trust is on the command line, it returns the record verified against the log instead. The
-// position and the time of an organisation's status still come from c, unverified, because no proof covers them.
+// FetchRecord fetches a record from c. If --trust is on the command line, it verifies the record against the log. No proof covers
+// the position and time of an organisation's status, so those two fields remain unverified.
 func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
 	if !s.OnCommandLine("trust") {
 		return c.Record(ctx, id)

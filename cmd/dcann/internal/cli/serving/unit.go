@@ -57,7 +57,7 @@ the user dcann, that is the default instead.`,
 			u.User = *user
 		}
 		u.Arguments = settings.QuoteUnitArgs(append(strings.Fields(words), "--config", file)...)
-		if u.Watchdog > 0 { // scripts match on each unit's existing quoting
+		if u.Watchdog > 0 { // keep these units' own quoting style, which scripts match on
 			u.Arguments = words + " --config " + settings.QuoteUnitArgs(file)
 		}
 		return PrintUnit(a, u)

@@ -39,8 +39,8 @@ func (c *Change) Key() (keyring.Signer, error) {
 	return key, err
 }
 
-// Apply submits the operation that next drafts, and prints its ID. If Unsigned is set, it writes the operation to that file
-// instead.
+// Apply calls next to draft an operation, submits the operation, and prints its ID. If Unsigned is set, it writes the operation
+// to that file instead.
 func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	if c.Unsigned != "" {
 		return c.writeUnsigned(ctx, next)
@@ -52,8 +52,8 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	return PrintChangeResult(c.Session, result)
 }
 
-// Update is like Apply, but submits an update operation. edit modifies a copy of the current record, which must be of the given
-// kind.
+// Update is like Apply, but submits an update operation. The edit function modifies a copy of the current record, which must be
+// of the given kind.
 func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
@@ -71,7 +71,7 @@ func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	})
 }
 
-// Submit previews, signs and sends the operation that next drafts. The caller prints the result.
+// Submit calls next to draft an operation, and then previews, signs and sends it. The caller prints the result.
 func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, client.Result, error) {
 	id, err := program.ParseID(c.Record)
 	if err != nil {
@@ -95,8 +95,8 @@ func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, cli
 			return wallet.Letter{}, err
 		}
 
-		// After a lost transfer, the holder may only repeat the transfer in the old country, or first undo what a thief has
-		// signed there.
+		// If the old country has lost a transfer, the holder may do only two things there: repeat the transfer, or first undo
+		// what a thief has signed.
 		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
 			return wallet.Letter{}, refusal
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CreateRecord signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses the
-// registry's country, which is also an organisation's default jurisdiction. If an organisation has already registered with the
-// same record, Create returns the result of that registration instead of creating a second one.
+// CreateRecord signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses
+// the registry's country, which is also an organisation's default jurisdiction. If an organisation has already registered with
+// the same record, CreateRecord returns that registration's result instead of creating a second one.
 func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session

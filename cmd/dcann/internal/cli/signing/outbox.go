@@ -42,8 +42,8 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 	return b, nil
 }
 
-// findOutbox opens the named outbox. It uses the --outbox directory if that is set. Otherwise the outbox is next to the key file,
-// or in the wallet directory if the key is stored there or the key's directory is read-only.
+// findOutbox opens the named outbox, in the --outbox directory if that is set. By default, the outbox is next to the key file. It
+// is in the wallet directory instead if the key is stored there, or if the key's directory is read-only.
 func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, name string) (*wallet.Outbox, error) {
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })
@@ -64,8 +64,8 @@ func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, nam
 	return open(filepath.Join(dir, name))
 }
 
-// CloseOutbox closes the outbox that Write opened, if any. Pass done=true once the command has printed its result, to delete the
-// signed object as well.
+// CloseOutbox closes the outbox that SignAndSubmit opened, if any. Pass done=true once the command has printed its result, to
+// delete the signed object as well.
 func CloseOutbox(s *program.Session, done bool) {
 	if s.Outbox == nil {
 		return

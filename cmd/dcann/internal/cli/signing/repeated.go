@@ -13,8 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// orEarlierCreate returns l, an organisation's create operation. If the same record was registered before, it returns the earlier
-// create operation instead. Resubmitting the earlier operation yields the original result, so no second organisation is created.
+// orEarlierCreate returns l, an organisation's create operation, unless the same record was registered before. In that case it
+// returns the earlier create operation. Resubmitting that operation yields the original result, so no second organisation is
+// created.
 func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))
 	if err != nil {
@@ -36,9 +37,9 @@ func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, 
 	return wallet.Letter{ID: earlier.ID, Op: earlier.Name, Object: string(earlier.Bytes())}, nil
 }
 
-// findCreate looks for an existing organisation whose first record equals the record in create, and returns that organisation's
-// create operation, or nil. The organisation must still have the same name and rotation keys. Revoked and deactivated
-// organisations are ignored, because they must register anew.
+// findCreate looks for an existing organisation that was created with the same record as in the given operation. It returns that
+// organisation's create operation, or nil. The organisation must still have the same name and rotation keys. Revoked and
+// deactivated organisations are ignored, because they must register anew.
 func findCreate(ctx context.Context, c *client.Client, create *registry.Operation) (*registry.Operation, error) {
 	page, err := c.Organisations(ctx, wire.OrganisationQuery{Name: create.Record.Name})
 	if err != nil {

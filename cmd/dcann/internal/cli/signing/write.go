@@ -26,7 +26,7 @@ type Submission struct {
 	RecordID registry.ID    // the record that is changed; empty for a new one
 	Sign     func(context.Context, Context) (wallet.Letter, error)
 
-	// Submit sends the object. If it is nil, the object goes to --registry.
+	// Submit sends the object. If Submit is nil, the object goes to --registry.
 	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
 
 	// RerunKey identifies the command, so that a rerun can be distinguished from a different command. It defaults to
@@ -117,8 +117,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	return l, result, err
 }
 
-// say prints a message from the wallet library. It rewords the warning about changes made elsewhere, so that it does not look
-// like a failure of the change just accepted.
+// say prints a message from the wallet library. It rewords the warning about changes made elsewhere, so that the user does not
+// think that the change just accepted has failed.
 func (sub Submission) say(s *program.Session, format string, args []any) {
 	for _, arg := range args {
 		err, _ := arg.(error)

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// ReusedIDWarning warns that the key ID which the user chose once named another key. It is a format string whose argument is the
+// ReusedIDWarning warns that the user has chosen a key ID that another key once had. It is a format string whose argument is the
 // ID.
 const ReusedIDWarning = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
 	"and accepts the old one. Leave the id out to get an unused one"
@@ -22,8 +22,8 @@ type Change struct {
 	Remove  []string // key IDs; removing a key that is not retired treats it as stolen
 	Retire  []string // key IDs
 	Stolen  []StolenKey
-	Replace []Key // new keys; ID names the old key, and may be empty if only one other key is in use
-	Add     []Key // an empty ID is replaced by one that the organisation has never used
+	Replace []Key // new keys; ID names the key to replace, and is optional if only one key qualifies
+	Add     []Key // a key without an ID gets one that the organisation has never used
 }
 
 type Key struct {
@@ -37,9 +37,9 @@ type StolenKey struct {
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply applies c to r, the record of an operation issued at iat. past holds the organisation's earlier operations. The returned
-// notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record. Notes and errors
-// refer to the flags of dcann org update.
+// Apply applies c to r, the record of an operation issued at iat. The past argument holds the organisation's earlier operations.
+// The returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record.
+// Notes and errors refer to the flags of "dcann org update".
 func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (notes []string, err error) {
 	e := &editor{Record: r, past: past, ring: registry.KeyringOf(past), iat: iat}
 	err = e.apply(c)
@@ -56,7 +56,7 @@ func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
 	return ids
 }
 
-// AdviceForInvalidatedKeys returns advice for each key whose signatures c invalidates. r is the record before Apply.
+// AdviceForInvalidatedKeys returns advice for each key whose signatures c invalidates. Pass the record as it was before Apply.
 func (c Change) AdviceForInvalidatedKeys(r *registry.Record) (remedies []string) {
 	var voided []string
 	for _, id := range c.Remove {
@@ -163,8 +163,8 @@ func remedy(r *registry.Record) string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		// Never reuse an ID, even one that this same key had before. That would revalidate the signatures that the key's removal
-		// invalidated.
+		// Never reuse an ID, even one that this same key had before. Removing the key invalidated its signatures, and the old ID
+		// would make them valid again.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {
@@ -203,7 +203,8 @@ func (e *editor) replace(next Key) error {
 	return e.add(Key{Key: next.Key})
 }
 
-// declareStolen retires a key as of the time of its theft. If the key was removed earlier, it is listed again for that purpose.
+// declareStolen retires a key as of the time of its theft. If the key was removed earlier, declareStolen adds it back to the
+// record as a retired key.
 func (e *editor) declareStolen(t StolenKey) error {
 	if t.Since >= e.iat {
 		return invalid("--stolen %s: expected ID=TIME with a time in the past", t.ID)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// keyHistory simulates the key changes of dcann org update, without a registry and its quotas.
+// keyHistory simulates the key changes of "dcann org update", without a registry and its quotas.
 type keyHistory struct {
 	t          *testing.T
 	operations []registry.Accepted
@@ -75,7 +75,7 @@ func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
 		}
 	}
 
-	// Long-retired keys can still be declared stolen: altogether, or from a given time.
+	// A long-retired key can still be declared stolen, either for all its signatures or from a given time.
 	since := ring[1].From.Add(time.Second)
 	err = h.update(Change{Stolen: []StolenKey{{ID: "sign-1"}, {"sign-2", since.Unix()}}})
 	if err != nil {

@@ -204,7 +204,7 @@ func TestLatencyIsMeasuredFromScheduledTime(t *testing.T) {
 	})
 }
 
-// A batch that never finished leaves zero bytes in the identifier file. "bench fill" must resume there.
+// A batch that never finished leaves NUL bytes in the identifier file. "bench fill" must resume at that batch.
 func TestFillResumesAtFirstUnfinishedBatch(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fillReport is the output of dcann bench fill.
+// fillReport is the output of "dcann bench fill".
 type fillReport struct {
 	Passports int         `json:"passports"`
 	New       int         `json:"new"`
@@ -35,7 +35,7 @@ func (r *fillReport) text(w io.Writer) {
 	fmt.Fprintf(w, "%d passports, %d of them new, in %.1f s: %.0f a second\nprovider %s\n", r.Passports, r.New, r.Seconds, r.PerSecond, r.Provider)
 }
 
-// fill is one run of "dcann bench fill". The fields declared after file are safe for concurrent use.
+// fill is one run of "dcann bench fill". The fields below the "file" field are safe for concurrent use.
 type fill struct {
 	app    *program.Session
 	target host
@@ -124,8 +124,8 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 	return f.app.Show(r, r.text)
 }
 
-// resume returns the number of identifiers in the file before its first gap. A killed run may have left a gap of zero bytes.
-// resume rejects a file that does not contain identifiers, because the fill would overwrite it.
+// resume returns the number of identifiers in the file before its first gap. A killed run may have left a gap filled with NUL
+// bytes. If the file does not contain identifiers, resume fails, because the run would overwrite it.
 func (f *fill) resume() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {
@@ -148,7 +148,7 @@ func (f *fill) resume() (int64, error) {
 	return info.Size() / lineLen, nil
 }
 
-// beginsLikeIDs reports whether the first line is an identifier or consists of zero bytes.
+// beginsLikeIDs reports whether the first line is an identifier or consists of NUL bytes.
 func beginsLikeIDs(text []byte) bool {
 	line := text[:min(len(text), lineLen)]
 	_, err := registry.ParseID(string(bytes.TrimSuffix(line, []byte("\n"))))

@@ -198,8 +198,8 @@ func (g *gap) acknowledged(at time.Duration) {
 	g.acked = append(g.acked, at)
 }
 
-// longest returns the longest interval without an acknowledged write, and its start. It excludes the time before the first write,
-// and includes the time from the last write to end. If there is no write, it returns the whole run.
+// longest returns the length and start of the longest interval without an acknowledged write. The time before the first write
+// does not count, but the time between the last write and the end does. If there is no write, it returns the whole run.
 func longest(acked []time.Duration, end time.Duration) (gap, from time.Duration) {
 	if len(acked) == 0 {
 		return end, 0
@@ -227,8 +227,8 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 		}
 	}
 
-	// Writes are sent until the duration is over. A later acknowledgement still counts as a write, but time past the end is not
-	// part of a gap.
+	// Writes are sent until the duration is over. A write that is acknowledged later still counts, but gaps are measured only up
+	// to the end of the duration.
 	gap, from := longest(g.acked, min(g.duration, took))
 	r.GapMillis = float64(gap.Microseconds()) / 1e3
 	r.GapAtMillis = float64(from.Microseconds()) / 1e3

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// longest finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the
+// The function under test finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the
 // acknowledgements, and then the expected pause and its start.
 func TestLongestTimeWithoutAWrite(t *testing.T) {
 	t.Parallel()

@@ -42,7 +42,7 @@ type result struct {
 	Seconds    float64        `json:"seconds"`
 	Requests   int            `json:"requests"`
 	PerSecond  float64        `json:"perSecond"`
-	Items      int            `json:"items"` // delivered items: as many as Requests, except in batches
+	Items      int            `json:"items"` // items delivered; equal to Requests unless the requests are batches
 	ItemsPerS  float64        `json:"itemsPerSecond"`
 	Bytes      int            `json:"bytes"` // total size of the response bodies
 	P50Micros  float64        `json:"p50Micros"`
@@ -162,7 +162,7 @@ func (l loadRun) scheduleLength() time.Duration {
 	return l.duration
 }
 
-// dueAfter returns the time from the start until the n-th request of the schedule.
+// dueAfter returns how long after the start the n-th request is due.
 func (l loadRun) dueAfter(n int) time.Duration {
 	return time.Duration(float64(n) / l.rate * float64(time.Second))
 }

@@ -141,8 +141,8 @@ func createdBy(operation string, key jws.Multikey) bool {
 // providerKeyID is the id of the provider's key that signs acceptances.
 const providerKeyID = "sign-1"
 
-// providerKey returns a key of the shared provider, whatever the seed: 'o' is its rotation key, 'p'
-// signs acceptances.
+// providerKey returns a key of the shared provider. The key does not depend on the seed. Kind 'o' is the rotation key, and kind
+// 'p' signs acceptances.
 func providerKey(kind byte) (signingKey, error) {
 	shared := population{seed: "provider"}
 	return newSigningKey(shared.key(kind, 0))

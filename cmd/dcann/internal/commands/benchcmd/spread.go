@@ -46,8 +46,8 @@ queue of operations. The results are totals for all nodes.`,
 				return err
 			}
 
-			// All requests carry the first node's name in the Host header. That is harmless: a node only checks whether the name
-			// is a loopback name, to decide whether rate limits apply.
+			// All requests carry the first node's name in the Host header. That is harmless: a node uses the header only to
+			// decide whether rate limits apply, by checking for a loopback name.
 			requests, err := signRequests(c.Context(), people, targets[0], presign, a.Now().Unix())
 			if err != nil {
 				return err

@@ -29,7 +29,7 @@ type visibleReport struct {
 	Everywhere    span         `json:"everywhere"` // until the last node showed it
 	Nodes         []visibleRow `json:"nodes"`
 	Reads         int          `json:"reads"`
-	ReadsRefused  int          `json:"readsRefused"` // failed polls, which count as not having seen the change
+	ReadsRefused  int          `json:"readsRefused"` // failed polls; each counts as if the node did not show the change yet
 	FirstRefusal  string       `json:"firstRefusal,omitempty"`
 	PollingMillis float64      `json:"pollingMillis"`
 }
@@ -80,7 +80,7 @@ type visibility struct {
 	everywhere []time.Duration
 	seen       [][]time.Duration // by node
 	report     visibleReport
-	mu         sync.Mutex // guards Reads, ReadsRefused and FirstRefusal of report
+	mu         sync.Mutex // guards report.Reads, report.ReadsRefused and report.FirstRefusal
 }
 
 func newVisibleCommand(a *program.Session) *cobra.Command {
@@ -225,7 +225,8 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 
 var endpointMember = []byte(`"endpoints":`)
 
-// await polls one node until the passport's strand has an endpoint if shown is true, or has none if shown is false.
+// await polls one node until it shows the expected state. If shown is true, the passport's strand must have an endpoint.
+// Otherwise it must have none.
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()

@@ -1,4 +1,4 @@
-// Package configcmd implements dcann config, which validates any server's configuration file.
+// Package configcmd implements "dcann config", which validates any server's configuration file.
 package configcmd
 
 import (
@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// NewCommand returns dcann config. If a file matches several kinds of server equally well, the first kind is assumed.
+// NewCommand returns the command "dcann config". If a file matches several kinds of server equally well, the first kind is
+// assumed.
 func NewCommand(a *program.Session, kinds ...settings.Kind) *cobra.Command {
 	var name string
 	var show bool

@@ -17,7 +17,7 @@ type cosigning struct {
 	key, name string
 	zoneFlags program.ZoneFlags
 
-	// These are set by Load. zone is unused with a trust file, and cosigner is nil without a key.
+	// Load sets these fields. The zone is unused if there is a trust file, and the cosigner is nil if there is no key.
 	cosigner *witness.Cosigner
 	file     *pemfile.WatchedFile[*proof.Trust] // nil with a root zone
 	zone     federation.Config

@@ -1,4 +1,4 @@
-// Package cosignercmd implements the commands that monitor a registry's log: dcann witness, dcann audit and dcann evidence.
+// Package cosignercmd implements the commands that monitor a registry's log: "dcann witness", "dcann audit" and "dcann evidence".
 package cosignercmd
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// WitnessKind describes the server that dcann witness runs.
+// WitnessKind describes the server that "dcann witness" runs.
 var WitnessKind = settings.Kind{Name: "witness", DefaultAddress: "127.0.0.1:7410", FewConnections: true, IdentifyingSettings: []string{"key"},
 	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(witnessRole) }}
 

@@ -1,2 +1,2 @@
-// Package keycmd implements dcann key.
+// Package keycmd implements "dcann key".
 package keycmd

@@ -31,7 +31,7 @@ type keyView struct {
 	Key       jws.Multikey  `json:"key"`
 	Algorithm jws.Algorithm `json:"algorithm"`
 	File      string        `json:"file"`
-	Encrypted bool          `json:"sealed,omitzero"` // encrypted; key list then leaves Key and Algorithm empty
+	Encrypted bool          `json:"sealed,omitzero"` // if set, "dcann key list" leaves Key and Algorithm empty
 }
 
 func viewOf(k keyring.KeyFile) keyView {

@@ -87,8 +87,8 @@ func runUnseal(s *program.Session, names []string) error {
 	})
 }
 
-// openToRewrite reads and decrypts all of the named keys, so that any failure comes before the first change. encrypted reports
-// whether any of them had a passphrase.
+// openToRewrite reads and decrypts all of the named keys, so that any failure comes before the first change. It also reports
+// whether any of them was encrypted.
 func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, encrypted bool, _ error) {
 	for _, name := range names {
 		file, _ := s.Keyring().KeyPath(name)

@@ -71,8 +71,8 @@ func showLoadedCertificates(ctx context.Context, op *admin) error {
 		return err
 	}
 
-	// An unresponsive member still gets a row. Otherwise this table could look identical to the one that --dir prints for a
-	// directory which lacks that member.
+	// An unresponsive member still gets a row. Otherwise, a comparison with the output of --dir could miss that the directory
+	// lacks this member.
 	loaded := certificates{}
 	var silent []string
 	for _, member := range o.Nodes {

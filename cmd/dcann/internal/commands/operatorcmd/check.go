@@ -97,12 +97,12 @@ func runCheck(ctx context.Context, op *admin, full bool) error {
 	return errors.Join(checkAllEqual(r.CheckReport), checkVerifiable(r.Histories))
 }
 
-// checkResult is the output of dcann cluster check.
+// checkResult is the output of "dcann cluster check".
 type checkResult struct {
 	wire.CheckReport
 	Clock wire.ClockReport `json:"clock"` // the queried node's clock
 
-	Histories *wire.HistoryCheck `json:"histories,omitzero"` // the queried node's histories; only with --full
+	Histories *wire.HistoryCheck `json:"histories,omitzero"` // result of verifying that node's record histories; only with --full
 }
 
 func writeCheck(w io.Writer, r wire.CheckReport) {

@@ -20,8 +20,8 @@ import (
 )
 
 // errOldReports means that the majority depends on a voter that has not reported to the leader since the check began. Such a
-// voter may have just stopped, because the leader considers it healthy for two seconds after its last report. Retrying for those
-// two seconds resolves the doubt.
+// voter may have just stopped and still look healthy, because the leader trusts a report for two seconds. Retrying for those two
+// seconds resolves the doubt.
 var errOldReports = errors.New("the voters have not reported since the check began")
 
 func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
@@ -41,8 +41,8 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 	})
 }
 
-// awaitMajorityWithout retries majorityWithout until --retry expires, and in any case until the voters' reports are recent enough
-// to decide.
+// awaitMajorityWithout retries majorityWithout until --retry expires. It keeps trying beyond that if the voters' reports are
+// still too old to decide.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
 	policy := o.app.RetryPolicy(func(err error) (bool, time.Duration) {
@@ -50,7 +50,7 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 	policy.For = retry.Forever
 	return retry.Do(ctx, policy, func() ([]string, error) {
-		elapsed := time.Since(began) // before the call, so that a slow response cannot make a report seem newer
+		elapsed := time.Since(began) // measured before the call, so that a slow response cannot make a report seem newer
 		overview, err := o.overview(ctx)
 		if err != nil {
 			return nil, err
@@ -59,8 +59,8 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 }
 
-// majorityWithout returns the healthy voters, other than names, whose reports are newer than maxAge. It fails unless they are a
-// majority of all voters. If waiting may help, the error is errOldReports or has the kind Unavailable.
+// majorityWithout returns the healthy voters whose reports are newer than maxAge, leaving out the named nodes. It fails unless
+// they are a majority of all voters. If waiting may help, the error is errOldReports or has the kind Unavailable.
 func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]string, error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NewCountryCommand returns dcann country. nodeKind is used to validate the nodes' configuration files.
+// NewCountryCommand returns the command "dcann country". It uses nodeKind to validate the nodes' configuration files.
 func NewCountryCommand(s *program.Session, nodeKind settings.Kind) *cobra.Command {
 	return cli.NewGroupCommand("country", "set up the first country of a network, with all its servers",
 		`Sets up a registry's servers with a new root zone, auditors, resolvers, a witness, a gate and a
@@ -27,7 +27,7 @@ join an existing zone, use dcann cluster init.`,
 		newCountryInitCommand(s), newCountryPackCommand(s, nodeKind))
 }
 
-// countryInit holds the flags of dcann country init.
+// countryInit holds the flags of "dcann country init".
 type countryInit struct {
 	dir, code, domain, operator, contact string
 	checkpointKey                        string

@@ -49,7 +49,7 @@ data, admin, ready-file, and a certificate that the voters do not share.
 
 If you run your own CA, you can skip this command and write an equivalent node.yaml.`
 
-// clusterInit holds the flags of dcann cluster init.
+// clusterInit holds the flags of "dcann cluster init".
 type clusterInit struct {
 	dir, country, policyFile string
 	logHost, checkpointKey   string
@@ -203,8 +203,8 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
 }
 
-// showPlan prints what was written, and the commands to run next. The parameter asked is the configuration file that those
-// commands pass as --config.
+// showPlan prints what was written, and the commands to run next. The last argument is the file that those commands pass as
+// --config.
 func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, asked string) error {
 	type written struct {
 		Name    string `json:"name"`

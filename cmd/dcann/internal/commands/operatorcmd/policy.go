@@ -24,7 +24,7 @@ It is signed with an accreditation key, and passed to the first node at its firs
 		newPolicyNewCommand(a), newPolicyNextCommand(a), newPolicySubmitCommand(a), newPolicyShowCommand(a))
 }
 
-// policyFlags holds the policy fields that flags can set. apply copies those that were given into a policy.
+// policyFlags holds the policy fields that flags can set. Its apply method copies the values of the given flags into a policy.
 type policyFlags struct {
 	accreditation, service []string
 	checkpoint             []string

@@ -65,7 +65,7 @@ func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	}
 
 	var before *registry.Policy
-	if said.Version > 1 { // stand in for the previous policy, assuming that it lists the signer
+	if said.Version > 1 { // fake a previous policy that lists the signer
 		before = &registry.Policy{Version: said.Version - 1, Country: said.Country, Accreditation: []jws.Multikey{signer}}
 	}
 	p, err := registry.ParsePolicy(text, before)

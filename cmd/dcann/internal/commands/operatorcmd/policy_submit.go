@@ -82,7 +82,7 @@ func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 	return cli.ConfirmLoss(ctx, op.app, "%s", strings.Join(losses, "; "))
 }
 
-// keyLosses describes each accreditation key that next drops or promotes from restricted to unrestricted.
+// keyLosses describes each accreditation key that the next policy drops, or promotes from restricted to unrestricted.
 func keyLosses(current, next *registry.Policy) (losses []string) {
 	for _, key := range current.Accreditation {
 		switch {

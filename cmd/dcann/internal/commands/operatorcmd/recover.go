@@ -21,7 +21,7 @@ type recoverOptions struct {
 	force, ignoreBackups bool
 }
 
-// recoverResult is the output of dcann cluster recover.
+// recoverResult is the output of "dcann cluster recover".
 type recoverResult struct {
 	Node    string   `json:"node"`
 	Last    uint64   `json:"last"` // last Raft log index

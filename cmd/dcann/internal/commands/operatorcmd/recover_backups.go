@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/node/restore"
 )
 
-// compareWithBackups returns an error if the backups may contain writes that a recovery from survivor would lose.
+// compareWithBackups returns an error if the backups may contain writes that would be lost by recovering from the surviving node.
 func compareWithBackups(ctx context.Context, a *program.Session, where settings.BackupSettings, config node.Config,
 	survivor node.Survivor) error {
 	if node.HasBackupHold(config, restore.CurrentTimelineID(survivor.Timelines)) {
@@ -71,9 +71,9 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 	return backups.Backup{}, false
 }
 
-// timelineAhead returns a backup timeline with entries that the surviving node lacks. As in Raft, a higher term is ahead even
-// with a lower index. It skips the ancestors of the survivor's timeline, and any timeline whose backups are older than those of
-// the survivor's timeline.
+// timelineAhead returns a timeline whose backups have entries that the surviving node lacks. As in Raft, a higher term is ahead
+// even with a lower index. Two kinds of timeline are skipped: ancestors of the survivor's timeline, and those whose backups are
+// older than the backups of the survivor's timeline.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.TimelineIDs(survivor.Timelines)

@@ -84,7 +84,7 @@ func runReset(a *program.Session, config node.Config) error {
 		"To undo the reset now, move the content of that directory back into %s", oldData, config.Data)
 }
 
-// checkRefilled returns nil once a node that was reset is a member with data again, and has a leader. It retries until --retry
+// checkRefilled returns nil once a reset node has rejoined the cluster, holds data, and has a leader. It retries until --retry
 // expires.
 func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
 	op, err := from.client(a, c)

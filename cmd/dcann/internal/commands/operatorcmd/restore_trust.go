@@ -54,8 +54,8 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 
 func asksWitnesses(config node.Config) bool { return config.Witnesses != "" || config.ZoneRoot != "" }
 
-// readLogKeys returns the keys of all logs in the trust file at value, including ended logs. value may also be a comma-separated
-// list of such keys.
+// readLogKeys takes the path of a trust file, and returns the keys of all its logs, including ended ones. It also accepts a
+// comma-separated list of such keys in place of the path.
 func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	keys = strings.Split(input.CleanToken(value), ",")
 	if _, err := note.NewVerifier(keys[0]); err == nil {
@@ -73,8 +73,8 @@ func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	return trust.LogKeys(), len(trust.Witnesses("")) > 0 && !trust.IsQuorum(nil), nil
 }
 
-// ownKey returns a KeySource for the node's own checkpoint key. The source is empty if the key is encrypted and read does not
-// decrypt it.
+// ownKey returns a KeySource for the node's own checkpoint key. The source is empty if the read function leaves the key
+// encrypted.
 func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.KeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		if path == "" {
