@@ -43,8 +43,8 @@ func (r *release) tar(files []file) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// writeTar writes an archive in the layout of /usr/local. It has no directory entries, so unpacking it there does not change the
-// owners and modes of existing directories.
+// writeTar writes an archive to be unpacked in /usr/local. It has no directory entries, so unpacking does not change the owners
+// and modes of existing directories.
 func (r *release) writeTar(t target, files []file) error {
 	archive, err := r.tar(below(r.name(t)+"/", files))
 	if err != nil {

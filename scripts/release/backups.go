@@ -12,8 +12,8 @@ type backupJob struct {
 	words  string // the subcommand before "backup" or "restore", such as "gate "
 	config string
 
-	// increment is "changes" or "journal" if an extra timer makes that kind of incremental backup each minute. It is also the
-	// name of the timer and of the flag.
+	// increment is the kind of incremental backup that an extra timer makes each minute: "changes" or "journal". The timer and
+	// the backup flag have the same name. It is empty if there is no such timer.
 	increment string
 }
 

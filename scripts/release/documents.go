@@ -11,7 +11,8 @@ import (
 
 const docDir = "share/doc/dcann/"
 
-// copied lists the repository files that a release ships, as glob and destination. Subdirectories that match a * are preserved.
+// copied lists the repository files that a release ships, as pairs of glob and destination. If a * matches a subdirectory, the
+// copy keeps that subdirectory.
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
 	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"},
@@ -23,7 +24,7 @@ var copied = [][2]string{
 	{"scripts/release/examples/*", "share/dcann/examples/"},
 }
 
-// documents returns the files that match the globs in the variable copied, with their links rewritten by relink.
+// documents returns the files that the "copied" table lists, after relink has rewritten their links.
 func (r *release) documents() (files []file, err error) {
 	for _, c := range copied {
 		names, _ := fs.Glob(os.DirFS(r.source()), c[0]) // the patterns are valid
@@ -47,8 +48,8 @@ func (r *release) documents() (files []file, err error) {
 
 var relativeLink = regexp.MustCompile(`\]\([\w./-]+[#)]`)
 
-// relink rewrites a page's links to files that the release does not ship, so that they point to the repository at this commit.
-// carried lists the shipped files.
+// relink finds a page's links to files that the release does not ship, and points them to the repository at this commit. The
+// "carried" parameter lists the shipped files.
 func (r *release) relink(page file, carried []file) []byte {
 	return relativeLink.ReplaceAllFunc(page.content, func(link []byte) []byte {
 		to := path.Join(path.Dir(page.path), string(link[2:len(link)-1]))

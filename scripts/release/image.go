@@ -46,7 +46,7 @@ func baseFiles() []file {
 	}
 }
 
-// withDirectories returns files with an entry for each parent directory inserted before them.
+// withDirectories inserts an entry for each directory before the files that it contains.
 func withDirectories(files []file) (all []file) {
 	var add func(f file)
 	add = func(f file) {

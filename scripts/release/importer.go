@@ -11,14 +11,16 @@ import (
 	"strings"
 )
 
-// The importer imports the client by relative paths, so its tarball contains both, each at its path in the repository.
+// The importer's tarball also contains the client. Both keep their paths from the repository, because the importer imports the
+// client by relative paths.
 const (
 	importerDir     = "apps/importer/"
 	clientDir       = "registry/client/js/"
 	importerCommand = importerDir + "bin/dcann-import.js"
 )
 
-// importerFiles returns the files of the importer's tarball, sorted by path. client is the files of the client's tarball.
+// importerFiles returns the files of the importer's tarball, sorted by path. The "client" parameter holds the files of the
+// client's tarball.
 func (r *release) importerFiles(version string, client []file) ([]file, error) {
 	if err := r.declareImporter(); err != nil {
 		return nil, err

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// writeNPM writes the tarballs of the JavaScript client and the importer, with libraryVersion. npm selects the client's files,
-// but the archive is rebuilt, because npm's output depends on the umask and the Node.js version.
+// writeNPM writes the tarballs of the JavaScript client and the importer, with the given version. It lets npm select the client's
+// files, but rebuilds the archive, because npm's output depends on the umask and the Node.js version.
 func (r *release) writeNPM(libraryVersion string) error {
 	if _, err := exec.LookPath("npm"); err != nil {
 		return fmt.Errorf("packing the JavaScript client needs Node.js and npm: %w", err)

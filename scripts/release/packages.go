@@ -53,7 +53,7 @@ func (r *release) writePackages(t target, all []file) error {
 
 		contents := all
 		if format == "deb" {
-			info.Depends = []string{"passwd", "procps"} // systemctl reload runs /bin/kill
+			info.Depends = []string{"passwd", "procps"} // "systemctl reload" runs /bin/kill
 			contents = r.forDebian(all)
 		} else {
 			info.RPM.Requires.Post = []string{"/usr/sbin/useradd"}

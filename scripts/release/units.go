@@ -37,7 +37,7 @@ var (
 	hiddenFiles = regexp.MustCompile(`(?m)^#.*\n(InaccessiblePaths=.*\n)+`)
 )
 
-// askForUnits generates a unit for each command with a systemd-unit subcommand, and for each server in byFlags.
+// askForUnits generates a unit for each command that has a "systemd-unit" subcommand, and for each server in byFlags.
 func (r *release) askForUnits(program string, commands []command) (units []unit, err error) {
 	etc := filepath.Join(r.work, "etc")
 	if err := r.prepareExamples(program, etc); err != nil {
@@ -89,9 +89,9 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	return units, nil
 }
 
-// packaged adapts a unit that dcann has printed for use in a Linux package. It replaces the header's set-up steps, because the
-// package performs them. It enables PrivateTmp, because the installed files are not in a temporary directory. It hides no files,
-// because the unit has its own user.
+// packaged adapts a unit that dcann has printed for use in a Linux package. It replaces the set-up steps in the unit's header,
+// because the package performs them. It enables PrivateTmp, because the installed files are not in a temporary directory. The
+// packaged unit need not hide any files from the server, because it has its own user.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)

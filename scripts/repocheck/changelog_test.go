@@ -19,8 +19,8 @@ func firstGroups(pattern, text string) []string {
 	return groups
 }
 
-// nextRelease returns the N of the next release, 0.N.0. The manual says that the Nth commit in scripts/released/commits is
-// release 0.N.0, so a different numbering scheme must also change the manual.
+// nextRelease returns N, where 0.N.0 is the next release. According to the manual, release 0.N.0 is the Nth commit in
+// scripts/released/commits. If the numbering scheme changes, the manual must change too.
 func nextRelease(t *testing.T) int {
 	t.Helper()
 	return len(firstGroups(`(?m)^([0-9a-f]{40})`, e2e.ReadFile(t, "scripts/released/commits"))) + 1

@@ -13,7 +13,7 @@ const dependenciesPage = "DEPENDENCIES.md"
 
 var namedRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| [^|]+ \\|$")
 
-// tableNames returns the first column of the tables in a section of a page, subsections included, in their order.
+// tableNames returns the cells in the first column of each table in a page's section, in order. It includes subsections.
 func tableNames(t *testing.T, page, heading string) (names []string) {
 	t.Helper()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, page), "\n## "+heading+"\n")

@@ -58,7 +58,8 @@ func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.No
 	}
 }
 
-// Programs other than dcann also use the libraries, so advice about commands and flags belongs in an error tag's hint.
+// Messages in the libraries must not mention dcann's commands or flags, because other programs use the libraries too. Such advice
+// belongs in an error tag's hint.
 func TestLibraryMessagesMentionNoCLICommandOrFlag(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)

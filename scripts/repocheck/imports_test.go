@@ -19,7 +19,7 @@ import (
 
 const module = "github.com/dcann/dcann/"
 
-// light lists the packages that third parties import. None of them may depend on a module in heavy.
+// light lists the packages that third parties import. None of them may depend on a module in the "heavy" list.
 var (
 	light = []string{"registry/client", "registry/proof", "registry/wallet", "resolver", "resolver/company", "apps/gate"}
 	heavy = []string{
@@ -60,7 +60,7 @@ func TestPackageNamesAreSpecificAndLibrariesAreLight(t *testing.T) {
 	}
 }
 
-// chainTo returns an import chain from the package name to a package that satisfies wanted, or nil if there is none.
+// chainTo returns an import chain from the named package to one for which wanted() is true, or nil if there is none.
 func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[string]bool) []string {
 	if wanted(name) {
 		return []string{name}
@@ -78,7 +78,7 @@ func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[str
 	return nil
 }
 
-// below reports whether the package name is dir or is nested under it.
+// below reports whether the named package is dir or is nested under it.
 func below(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
 
 func isHarness(name string) bool { return below(name, "scripts") }
@@ -109,7 +109,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 	}
 }
 
-// checkLight fails if the package name imports a heavy module, directly or indirectly.
+// checkLight fails if the named package imports a heavy module, directly or indirectly.
 func (h importGraph) checkLight(t *testing.T, root, name string, seen map[string]bool) {
 	t.Helper()
 	if h[name] == nil || seen[name] {

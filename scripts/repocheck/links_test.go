@@ -18,8 +18,8 @@ var (
 	notAnchors = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// TestMarkdownLinksResolve checks that every link from one document of this repository to another leads to a file, and to a
-// heading in it if it names one.
+// TestMarkdownLinksResolve checks the links between this repository's documents. The target file must exist, and so must the
+// heading if the link names one.
 func TestMarkdownLinksResolve(t *testing.T) {
 	t.Parallel()
 	documents := map[string]document{} // by path

@@ -143,8 +143,8 @@ func TestOpenAPIProofExamplesVerify(t *testing.T) {
 	}
 }
 
-// signedText matches a JSON string that is a JWS or an operation. The first group is set for a bundle's "jws" member, which
-// callers skip.
+// signedText matches a JSON string that is a JWS or an operation. If the string is a bundle's "jws" member, the first group is
+// not empty, and callers skip the match.
 var signedText = regexp.MustCompile(`("jws":)?"(eyJ[\w-]+\.[\w-]+\.[\w-]+)(~[\w~-]*)?"`)
 
 // signedExample is a JWS that was found in an example.
@@ -188,7 +188,7 @@ type exampleSigners struct {
 	provider *registry.Replay // the only record whose operations are in the examples
 }
 
-// verify checks a signed example as its receiver would have at the time of signing.
+// verify checks a signed example as its receiver would, as of the time when it was signed.
 func (s *exampleSigners) verify(signed signedExample) error {
 	raw := []byte(signed.text)
 	at := time.Unix(signed.claims.Iat, 0)

@@ -56,7 +56,7 @@ func (s describedSchema) undescribed(path string) (found []string) {
 }
 
 // A generated client must keep working when a release adds a response member. The servers' own tests still reject unknown
-// members, with an in-memory copy of the schemas.
+// members, because they use a stricter in-memory copy of the schemas.
 func TestOpenAPIResponsesAllowAdditionalProperties(t *testing.T) {
 	t.Parallel()
 	for _, path := range openAPIFiles {

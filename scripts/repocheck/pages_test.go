@@ -12,7 +12,7 @@ import (
 
 var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
 
-// Each code block must name its language, and no shell block may be indented, because TestPages would then skip it.
+// Each code block must name its language. Shell blocks must not be indented, because TestPages skips indented ones.
 func TestMarkdownCodeBlocksAreWellFormed(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}

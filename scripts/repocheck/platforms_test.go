@@ -14,7 +14,8 @@ import (
 // literalText matches here-documents and quoted strings, in which every shell treats # as ordinary text.
 var literalText = regexp.MustCompile(`(?ms)<< ?'?(END|EOF)'?.*?^(END|EOF)$|'[^'\n]*'|"[^"\n]*"`)
 
-// zshTraps maps advice to a pattern that works in bash, but fails when it is pasted into zsh, the default shell of macOS.
+// zshTraps holds patterns that work in bash, but fail when pasted into zsh, the default shell of macOS. Each key is the advice
+// for its pattern.
 var zshTraps = map[string]*regexp.Regexp{
 	"zsh passes a comment on as arguments: say it in the text":   regexp.MustCompile(`(^|[\s;&])#`),
 	"in zsh, jobs prints more than process IDs: save $! instead": regexp.MustCompile(`\$\(jobs\b`),

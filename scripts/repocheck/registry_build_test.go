@@ -12,7 +12,7 @@ import (
 // A country that runs only the registry should not have to audit the applications, or their modules.
 func TestRegistryOnlyBuildContainsNoApplicationPackages(t *testing.T) {
 	t.Parallel()
-	readImportGraph(t, e2e.Root()) // so that the test cache sees the files that go list reads
+	readImportGraph(t, e2e.Root()) // makes the test cache track the files that "go list" reads
 	whole := packagesOfProgram(t, "")
 	alone := packagesOfProgram(t, "registry")
 

@@ -69,8 +69,8 @@ func TestRestoreOntoNewServersNeedsFewCommands(t *testing.T) {
 	}
 }
 
-// Every section of docs/runbook.md must be linked from an alert, so that planned work stays out of that page. Released alert
-// rules link to those sections, so none may be renamed; TestMentionedPagesExist checks the links.
+// Every section of docs/runbook.md must be linked from an alert. This keeps procedures for planned work off that page. Released
+// alert rules link to the sections, so no section may be renamed. TestMentionedPagesExist checks the links.
 func TestEveryRunbookSectionIsLinkedFromAnAlert(t *testing.T) {
 	t.Parallel()
 	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))

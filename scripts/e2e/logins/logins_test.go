@@ -118,7 +118,7 @@ func TestSignInWithThirdPartyOIDCLibraries(t *testing.T) {
 				return
 			}
 
-			// A code from one browser's login must not work in another's.
+			// An authorization code from one browser's login must not work in another browser.
 			thief := newBrowser(t)
 			stolen := rogue.Must(url.Parse(w.login(newBrowser(t), shop)))
 			own := rogue.Must(url.Parse(w.login(thief, shop)))
@@ -192,7 +192,7 @@ func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
 }
 
 // login starts at a shop's login page, submits the first form on each page, and approves the request in the wallet. It returns
-// the shop's callback URL with the authorization code, without opening it.
+// the shop's callback URL, which contains the authorization code, but does not open that URL.
 func (w *demoEnv) login(b *browser, shop string) string {
 	b.Helper()
 	p := b.open(shop+"/login", nil)

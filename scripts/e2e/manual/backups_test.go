@@ -88,8 +88,8 @@ func blockOf(t *testing.T, block *regexp.Regexp, page string) string {
 	return found[1]
 }
 
-// startS3 starts MinIO, and writes backup-credentials for a user with the page's policy. The command aws acts as the
-// administrator, and aws-as-node as that user.
+// startS3 starts MinIO, and writes backup-credentials for a user who has the access policy shown on the page. The "aws" command
+// then acts as the administrator, and "aws-as-node" as that user.
 func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	t.Helper()
 	endpoint = storagetest.MinIO(t)
@@ -132,7 +132,7 @@ func (h *hosts) checkBucketPolicy(t *testing.T) {
 	h.expect(t, backUpNode+" --keep 1", "removed the older backup s3://")
 	h.expect(t, newPassport+backUpNode+" --changes", "s3://fr-backups/registry/changes-")
 
-	// Object Lock does not protect a delete marker, so only the policy refuses this.
+	// Object Lock does not protect a delete marker, so only the access policy stops a node from removing one.
 	h.expect(t, `marker=($(aws s3api list-object-versions --bucket fr-backups --query 'DeleteMarkers[0].[Key,VersionId]' --output text))
 ! aws-as-node s3api delete-object --bucket fr-backups --key ${marker[0]} --version-id ${marker[1]}`, "AccessDenied")
 	h.expect(t, "! "+backUpNode+" --dir s3://fr-backups/gate", "access is denied")
@@ -155,7 +155,7 @@ dcann gate place add --config n1/etc/dcann/gate.yaml $passport notes accounts/1
 	h.expect(t, rehearse, "other acts: 1")
 }
 
-// checkRunningTransfer runs the fetch script while the lock for n1's full backups is held, as it is during a long transfer.
+// checkRunningTransfer simulates a long transfer: it runs the fetch script while the lock for n1's full backups is held.
 func (h *hosts) checkRunningTransfer(t *testing.T) {
 	h.run(t, `set -x
 full=$(`+backUpNode+` --dir n1/var/backups/dcann)

@@ -43,7 +43,7 @@ var (
 
 // TestPages runs the shell blocks of each page of the manual, like a reader who copies them into a terminal: in order, in one
 // shell, from the top of the repository, with the real binary. Only the addresses differ, so that the test does not reach a
-// registry that is already running on this machine. Each line of a sample must be printed by the commands above it, in the same
+// registry that is already running on this machine. Each block must print the lines of the sample output below it, in the same
 // order. README.md in this directory says how to write a page.
 func TestPages(t *testing.T) { typePages(t, bash) }
 
@@ -108,8 +108,8 @@ func TestTrialHelpPageHasWorkingCommands(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestOperatorsHelpPageHasWorkingCommands runs the indented lines of "dcann help operators", once as written and once for a real country. --yes
-// replaces the operator's answers to prompts.
+// TestOperatorsHelpPageHasWorkingCommands runs the indented lines of "dcann help operators", once as written and once for a real
+// country. The test passes "--yes" instead of answering prompts.
 func TestOperatorsHelpPageHasWorkingCommands(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "operators")
@@ -133,8 +133,9 @@ org=$(dcann org create --rotation shop.pem --name "Corner Shop" --role company)
 	}
 }
 
-// TestDemoBehavesAsReadmeDescribes follows the links that the demo prints last. The first link must show Alice's passport, and two others a
-// node's home page and API reference. The curl command and its response must match the README. No secret may be printed.
+// TestDemoBehavesAsReadmeDescribes follows the links at the end of the demo's output. The first must show Alice's passport. Two
+// others must show a node's home page and its API reference. The curl command and its response must match the README. No secret
+// may be printed.
 func TestDemoBehavesAsReadmeDescribes(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
@@ -166,7 +167,7 @@ $lookup
 echo
 `
 
-	// The response is one line. The README indents it, and may omit members wherever it has white space.
+	// The real response is one line. The README shows it indented, and may omit members at any point with white space.
 	command, response, _ := strings.Cut(shown[1], "\n")
 	response = strings.NewReplacer(`": `, `":`, "}]", "} ]").Replace(response)
 	sample := command + "\n" + strings.Join(strings.Fields(response), "…") + "\n"
@@ -193,7 +194,7 @@ func typePage(t *testing.T, run shell, text string) {
 		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")
 	}
 
-	installed := t.TempDir() // go install must not replace the program that other tests are running
+	installed := t.TempDir() // "go install" must not replace the program that other tests are running
 	printed := run(t, []string{
 		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
 		"GOBIN=" + installed,
@@ -242,7 +243,7 @@ var masks = []struct {
 }{
 	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
 	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
-	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // depends on timing, through the number of earlier seals
+	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // varies with the number of earlier seals, and so with timing
 	{regexp.MustCompile(`(127(\.[0-9]+){3}|localhost):[0-9]+`), "ADDRESS"},
 }
 
@@ -253,9 +254,9 @@ func masked(text string) string {
 	return text
 }
 
-// checkSample checks that output contains the lines of sample in order, with any other lines between them. A node's log lines may
-// appear later, so checkSample looks for those in the whole page's output, which is passed as printed. In a sample, … matches any
-// text.
+// checkSample checks that a block's output contains the lines of sample in order. Other lines may come between them. A node's log
+// lines may appear after the block has ended, so checkSample looks for them in "printed", the whole page's output. In a sample, …
+// matches any text.
 func checkSample(t *testing.T, sample, output, printed string) {
 	t.Helper()
 	rest := masked(output)

@@ -42,8 +42,9 @@ func TestNoWriteIsLostWhenStateExceedsMemory(t *testing.T) {
 	growRegistry(t, s, limit)
 	node := serve(s, limit, "")
 
-	// The readers run until the creates and the backup are done. A busy node pauses a batch for up to a second after every 32
-	// identifiers, to favour single lookups, so the batches must be small enough to finish within the client's timeout.
+	// The readers run until the creates and the backup are done. To favour single lookups, a busy node pauses a batch for up to a
+	// second after every 32 identifiers. The batches must be small enough to finish within the client's timeout despite those
+	// pauses.
 	var readers, jobs sync.WaitGroup
 	var done atomic.Bool
 	for _, load := range [][]string{{"resolve", "--conns", "32"}, {"batch", "--conns", "4", "--size", "200"}} {
@@ -94,7 +95,7 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 	}
 }
 
-// The cgroup's 1 GiB would be enough, so the warning shows that the node uses GOMEMLIMIT instead.
+// The cgroup allows enough memory (1 GiB), so a warning of too little memory proves that the node obeys GOMEMLIMIT instead.
 func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
 	node := serve(newSite(t).WithEnv("GOMEMLIMIT=100MiB"), 1<<30, "")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
@@ -107,7 +108,8 @@ func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
 	}
 }
 
-// A resolver also derives the Go runtime's limit from its cgroup: 416 of 512 MiB, which leaves a reserve.
+// Like a node, a resolver derives the Go runtime's memory limit from its cgroup. It uses 416 of the 512 MiB, and leaves the rest
+// in reserve.
 func TestResolverReadsCgroupLimit(t *testing.T) {
 	s := newSite(t)
 	node := serve(s, 1<<30, "")

@@ -34,8 +34,8 @@ func TestMacOSDemo(t *testing.T) {
 	proc.Output(t, goOnMacOS(t, "run", "./cmd/dcann", "demo", "--once"))
 }
 
-// After a Mac has slept, its wall clock has advanced more than its uptime. A test cannot set either clock, so this one stops a
-// node and edits the offset between the two clocks that the node has saved.
+// After a Mac has slept, its wall clock has advanced more than its uptime. A test cannot set either clock. Instead it stops a
+// node, and edits the node's saved offset between the two clocks.
 func TestMacOSDemoAcceptsWritesAfterSystemSleep(t *testing.T) {
 	deep := filepath.Join(t.TempDir(), strings.Repeat("deep/", 25))
 	check(t, os.MkdirAll(deep, 0o700))

@@ -18,7 +18,8 @@ const (
 	wineServer = "/usr/lib/wine/wineserver"
 )
 
-// startWine sets up a new Windows 10 for the rest of the test, and returns the variables that select it.
+// startWine creates a Wine prefix that emulates Windows 10 until the test ends. It returns the environment variables that select
+// the prefix.
 func startWine(t *testing.T) (env []string) {
 	t.Helper()
 	testkit.ToolPath(t, wine)
@@ -30,7 +31,7 @@ func startWine(t *testing.T) (env []string) {
 		"LC_ALL=C.UTF-8",
 	}
 
-	// The server leaves its process group, so it needs to be stopped by its own command.
+	// wineserver leaves its process group, so it must be stopped with "wineserver --kill".
 	cancel, err := proc.AtExit("env", "WINEPREFIX="+prefix, wineServer, "--kill")
 	check(t, err)
 	t.Cleanup(func() {
@@ -45,7 +46,7 @@ func startWine(t *testing.T) (env []string) {
 	return env
 }
 
-// addProcessPrng supplies the function from which Go gets random bytes, and which Wine 8 lacks. The library only forwards it to
+// addProcessPrng adds ProcessPrng, which Go calls for random bytes and Wine 8 lacks. The added DLL just forwards the call to
 // RtlGenRandom, which is exported as SystemFunction036.
 func addProcessPrng(t *testing.T, library string) {
 	t.Helper()

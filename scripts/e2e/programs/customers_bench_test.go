@@ -28,11 +28,11 @@ type phase struct {
 	name    string
 	length  int                                                // in multiples of the -phase flag
 	prepare func(*crowd)                                       // may be nil
-	job     func(*crowd, context.Context, time.Duration) error // runs during the load, and is cancelled when it ends; may be nil
+	job     func(*crowd, context.Context, time.Duration) error // runs during the load, and is cancelled when the load ends; may be nil
 }
 
-// phases lists the phases in order. The gate's backup gets the longest, because a large backup takes minutes and its cost can
-// grow as it runs. The connector's background scans come last, because they outlast their phases.
+// phases lists the phases in order. The phase for the gate's backup is the longest, because a large backup takes minutes and its
+// cost can grow as it runs. The connector's background scans come last, because they keep running after their phases end.
 var phases = []phase{
 	{name: "none", length: 2},
 	{name: "the gate's backup", length: 3, job: (*crowd).backUpGate},
@@ -103,7 +103,7 @@ func (c *crowd) backUpConnector(ctx context.Context, length time.Duration) error
 	return c.connector.backUpSlowly(ctx, length)
 }
 
-// backUpSlowly takes a backup, and throttles its output so that the seeded rows take the given time.
+// backUpSlowly takes a backup, and throttles its output so that writing the seeded rows takes the given time.
 func (s *server) backUpSlowly(ctx context.Context, length time.Duration, flags ...string) error {
 	cmd := s.operator(append([]string{"backup", "--to", "-"}, flags...)...)
 	cmd.Stdout = &slowWriter{ctx: ctx, began: time.Now(), perSecond: float64(s.seeded) / length.Seconds()}
@@ -159,7 +159,8 @@ func (c *crowd) scheduleScan() {
 	})
 }
 
-// scheduleRechecks queues the hourly check of a paused grant for all grants at once. The grants stay readable.
+// scheduleRechecks queues a recheck of every grant at once. Normally only paused grants get this hourly check, but here the
+// grants stay readable.
 func (c *crowd) scheduleRechecks() {
 	c.restartWithJobs(func(due time.Time) (jobs []customers.Job) {
 		prefix := "grant/" + string(c.provider) + "/"
@@ -193,8 +194,8 @@ func (c *crowd) crashGate() {
 	c.crashMemory = c.gate.counter("status", "RssAnon") / 1024
 }
 
-// restoreGate restores the embedded store from a new backup. With PostgreSQL, the gate finds that its database has lost
-// its last commits, as after a failover.
+// restoreGate restores the gate's embedded store from a new backup. With PostgreSQL, it simulates a failover instead: the gate
+// finds that its database has lost the last commits.
 func (c *crowd) restoreGate() {
 	c.connector.process.Shutdown()
 	c.dropJobs()

@@ -52,7 +52,8 @@ type revocable struct {
 	name   grant.Name
 }
 
-// addTemplate adds the customer whose rows are cloned. That customer signs in once, and the application reads their records once.
+// addTemplate adds the template customer, whose rows are cloned. The customer signs in once, and the application reads the
+// customer's records once.
 func (c *crowd) addTemplate() {
 	c.template = c.newPeople(1)[0]
 	c.Await(func() error { return c.logIn(c.T.Context(), c.template) })
@@ -85,7 +86,7 @@ func (c *crowd) newPeople(n int) []*person {
 		return err
 	}
 	publish := func() {
-		// "dcann prove" waits only for the record that it names, so write that record last.
+		// "dcann prove" waits until one record is published. Write that record last, so that the wait covers all the others.
 		c.forAll(n-1, submit)
 		c.forAll(1, func(int) error { return submit(n - 1) })
 		c.Run("prove %s", people[n-1].head.ID)
@@ -233,7 +234,7 @@ func (c *crowd) readOne(ctx context.Context, i int) error {
 	return c.readRecords(ctx, c.people[i%min(len(c.people), maxReaders)])
 }
 
-// warmUp reads the records of each of the first maxReaders customers once, so that the connector fetches their proofs and tokens.
+// warmUp reads the records of the first maxReaders customers, so that the connector fetches each customer's proofs and tokens.
 func (c *crowd) warmUp() {
 	c.forAll(min(len(c.people), maxReaders), func(i int) error { return c.readOne(c.T.Context(), i) })
 }

@@ -27,8 +27,8 @@ import (
 )
 
 // This file fills the stores of BenchmarkCustomers with clones of one real customer's rows. Each clone has its own passport, path
-// and grant, but does not exist in the registry. Clones sort after the real customers, so a scan of the store reaches the real
-// ones first.
+// and grant, but does not exist in the registry. The clones' keys sort last, so a scan of the store reaches the real customers
+// first.
 
 type row struct {
 	key   string
@@ -67,7 +67,7 @@ type template struct {
 	grant, path, invitation string
 }
 
-// names returns the template's identifiers. namesOf returns those of a clone, with the same lengths.
+// names returns the template's identifiers. namesOf returns a clone's identifiers, each as long as the one that it replaces.
 func (t template) names() []string {
 	subject := wire.Subject(t.passport.Subject()).String()
 	return []string{string(t.passport), subject, t.grant, t.path, t.invitation}
@@ -97,8 +97,8 @@ func (t template) rowsAt(s *server) (found []row) {
 	var all []row
 	s.eachRow("", func(key string, value []byte) { all = append(all, row{key, bytes.Clone(value)}) })
 
-	// The company's receipt list has no plaintext passport IDs. Its rows are found by value: they equal those in the customer's
-	// own list.
+	// The rows of the company's receipt list contain no plaintext passport IDs. Find them by comparing their values with the rows
+	// of the customer's own receipt list.
 	receipts := map[string]bool{}
 	for _, r := range all {
 		if strings.HasPrefix(r.key, "r/"+string(t.passport)+"/") {
@@ -139,7 +139,7 @@ func (t template) clone(r row, i int) row {
 
 	for j := range old {
 		r.key = strings.ReplaceAll(r.key, old[j], cloned[j])
-		r.value = bytes.ReplaceAll(r.value, []byte(old[j]), []byte(cloned[j])) // ReplaceAll always returns a copy
+		r.value = bytes.ReplaceAll(r.value, []byte(old[j]), []byte(cloned[j])) // works on a copy, so the template's row is unchanged
 	}
 
 	if end := len(r.value) - crc32.Size; end > 0 && bytes.HasSuffix(r.value[:end], []byte(checksumMember)) {

@@ -160,7 +160,7 @@ func (s *server) counter(file, name string) int64 {
 
 // fileState describes an embedded store.
 type fileState struct {
-	size    int64 // up to its last page in use; the file itself grows in steps of 16 MiB
+	size    int64 // up to the last page in use; the file itself grows in steps of 16 MiB
 	commits int64
 	written int64 // bytes that the process wrote, including to other files and sockets
 }
@@ -198,8 +198,8 @@ func (s *server) storeSize() (size int64) {
 	return size
 }
 
-// otherFiles returns the number and the disk usage of the files in the data directory, excluding the store and the customers' own
-// files. It also excludes directories, because their number does not grow with the number of customers.
+// otherFiles counts the files in the data directory, and returns their disk usage. It excludes the store and the customers' own
+// files. It also excludes directories, because more customers do not need more of them.
 func (s *server) otherFiles() (files int, size int64) {
 	data := filepath.Join(s.Dir, s.data)
 	s.Must(filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {

@@ -27,7 +27,7 @@ func TestProviderAcceptsAndWithdrawsStrandInOtherCountry(t *testing.T) {
 		"jose": "node provider.mjs", "PyJWT": "/usr/bin/python3 provider.py", "client": "node provider-client.mjs",
 	} {
 		t.Run(name, func(t *testing.T) {
-			// Each program gets a provider whose proof the registry of xz has not cached.
+			// Register a new provider for each program, so that the registry of xz has no cached proof of that provider.
 			provider := s.shell(t, `DCANN_REGISTRY=$home node provider.mjs register rotation.pem "https://$1.example/" sign-1.pub`,
 				strings.ToLower(name))
 			passport, strands := s.createPassport(t, registry.ID(provider), 1)

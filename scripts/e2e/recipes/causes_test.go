@@ -137,8 +137,9 @@ func (s causeSite) expectCause(code string, tr trial) {
 	}
 }
 
-// libraryCalls returns, for each library, a function that makes one call to url and returns the error's cause code. The company
-// libraries cannot write to a registry, so they look up a record, and the relay replies with the node's response to the write.
+// libraryCalls returns a function for each library. The function makes one call to url, and returns the error's cause code. The
+// company libraries cannot write to a registry, so they look up a record instead. The relay answers that lookup with the node's
+// response to the write.
 func (s causeSite) libraryCalls(url string) map[string]func(object []byte) string {
 	t := s.T
 	const testdata = "scripts/e2e/recipes/testdata/"
@@ -180,7 +181,7 @@ func (s causeSite) relay(w http.ResponseWriter, tr trial, object []byte) string 
 		send = func() (*http.Response, error) { return c.Get(s.node + wire.PathReady) }
 	}
 
-	for range 100 { // a rate limit allows a burst
+	for range 100 { // a rate limit lets the first few writes through
 		res, err := send()
 		if err != nil {
 			return err.Error()

@@ -35,8 +35,8 @@ type jobs struct {
 	stored    map[string]bool    // the rows that must exist
 }
 
-// This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume exactly the expected
-// grants, which shows that a deletion was triggered by the grant feed or by a reset.
+// This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
+// grants. That shows that the grant feed or a reset triggered each deletion.
 func TestGrantFeedRecipeResumesOnlyChangedGrants(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -95,8 +95,8 @@ func TestGrantFeedRecipeResumesOnlyChangedGrants(t *testing.T) {
 	front.failResumes.Store(false)
 	j.run("the next run retries", "", "eve")
 
-	// The restore loses a receipt that the jobs have read, and replays fay's revocation from the revocation journal. It loses
-	// joe's grant and the successor of kim's grant entirely, because the journal has only their IDs.
+	// The restore loses a receipt that the jobs have read. The revocation journal brings back Fay's revocation. It cannot bring
+	// back Joe's grant or Kim's renewed grant, because it has only their IDs.
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	j.add("joe", own)
 	j.run("a grant after the backup", "joe", "")
@@ -152,8 +152,8 @@ func (j jobs) skipWeek() {
 	}
 }
 
-// run runs the grant feed job in both languages. resumed and deleted are the expected row names, separated by spaces. A row
-// counts as resumed if it has a new grant or a later due time.
+// run runs the grant feed job in both languages. The "resumed" and "deleted" arguments list the expected row names, separated by
+// spaces. A row counts as resumed if it has a new grant or a later due time.
 func (j jobs) run(step, resumed, deleted string) {
 	j.t.Helper()
 	j.runAndExit(0, step, resumed, deleted)

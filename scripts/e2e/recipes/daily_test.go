@@ -65,7 +65,8 @@ func TestDailyRecipeFollowsMovesAndDeletesEndedGrants(t *testing.T) {
 		check(t, os.Remove(list))
 	}
 
-	// Ann's vault stops responding. Her grant is first one of nine grants, and then one of ten.
+	// Ann's vault stops responding, which pauses her grant. The job must fail while that is one of nine grants (more than a
+	// tenth), and succeed once it is one of ten.
 	for i := range 6 {
 		j.store(fmt.Sprint("dan", i), j.customers["dan"].grant)
 	}
@@ -92,7 +93,7 @@ func (j jobs) addStrayFiles() {
 	}
 }
 
-// failWrites runs a job that has changes to store, while every file write fails. The job must fail, and change no row.
+// failWrites makes every file write fail, and runs a job that has changes to store. The job must fail, and change no row.
 func (j jobs) failWrites(job func(language) string) {
 	j.t.Helper()
 	for _, l := range languages {
@@ -104,8 +105,8 @@ func (j jobs) failWrites(job func(language) string) {
 	}
 }
 
-// runDaily runs the daily job in both languages, and returns their output. deleted is the names of the rows that the jobs must
-// delete.
+// runDaily runs the daily job in both languages, and returns their output. The "deleted" argument names the rows that the jobs
+// must delete.
 func (j jobs) runDaily(step, deleted string, wantCode int) (printed []string) {
 	j.t.Helper()
 	for name := range strings.FieldsSeq(deleted) {

@@ -46,7 +46,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 // newProject returns a project without our client, and starts no server. Third-party packages are linked into the parent
-// directory, where Node.js finds them and npm does not prune them.
+// directory, so that Node.js finds them but npm does not prune them.
 func newProject(t *testing.T) *fixture {
 	t.Helper()
 	return newProjectFrom(t, e2e.Root(), e2e.Root())
@@ -72,7 +72,7 @@ func newProjectFrom(t *testing.T, recipes, libraries string) *fixture {
 func (s *fixture) install(t *testing.T) {
 	t.Helper()
 
-	// npm pack writes into the package's directory, so pack a copy.
+	// "npm pack" writes into the package's directory, so pack a copy.
 	source := t.TempDir()
 	const copyClient = `tar -C "$2" -cf - --exclude node_modules LICENSE registry/client/js | tar -C "$1" -xf -`
 	proc.Output(t, exec.Command("bash", "-o", "pipefail", "-c", copyClient, "bash", source, s.libraries))
@@ -115,7 +115,7 @@ func firstBlock(t *testing.T, page, heading string) string {
 func (s *fixture) startShell(t *testing.T, commands string) {
 	t.Helper()
 
-	// bash -a exports every variable. The shell saves them to a file, and then waits, which keeps its servers running.
+	// "bash -a" exports every variable. The shell saves them to a file, and then waits, which keeps its servers running.
 	saved := filepath.Join(s.dir, "variables.json")
 	const save = `node -p 'JSON.stringify(process.env)' > "$1"; wait`
 	shell := s.command("bash", "-aeuo", "pipefail", "-c", commands+save, "bash", saved)

@@ -40,7 +40,8 @@ type recipe struct {
 	command []string
 }
 
-// expectOutput checks that the recipe accepts the grant in text as coming from passport, and prints want. name labels a failure.
+// expectOutput checks that the recipe accepts a grant (the "text" argument) from the given passport, and prints the expected
+// output. The name labels a failure.
 func (r recipe) expectOutput(t *testing.T, name, text, passport, want string) {
 	t.Helper()
 	got := proc.Run(t, r.cmd(text, passport))
@@ -122,7 +123,7 @@ func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 	r.expectOutput(t, "her clock is 60 s ahead", dated(60, 86400), passport, url)
 	r.expectOutput(t, "the grant has just ended by the company's clock", dated(-86400, -1), passport, url)
 
-	// The resolver has cached the holder's first key for a minute.
+	// The resolver's cache still has the holder's old key, because entries last for a minute.
 	h.loseDevice(t)
 	h.approve(t)
 	r.expectOutput(t, "the first try with her new device", h.grant.Text(), passport, url)

@@ -119,15 +119,15 @@ func TestLibrariesCanStreamFiles(t *testing.T) {
 			h.approve(t)
 			peak := s.download(t, l, h, "true", "large 1073741824")
 			t.Logf("%s read 1 GiB in %d MiB of memory", l.name, peak)
-			if peak >= 256 { // Node.js frees buffers so late that a bare http.get takes 160 MiB
+			if peak >= 256 { // even a bare http.get needs 160 MiB, because Node.js frees buffers late
 				t.Error("want less than 256 MiB")
 			}
 		}
 	})
 }
 
-// testInterception runs under each HTTP mocking tool. It downloads a file that is large enough to need backpressure, and reruns
-// the library's connection tests.
+// testInterception tests the Node.js library under each HTTP mocking tool. It downloads a file that is large enough to need
+// backpressure, and reruns the library's connection tests.
 func (s *fixture) testInterception(t *testing.T) {
 	h := s.newHolder(t)
 	s.shell(t, `truncate -s 20M medium; dcann --wallet "$1" vault put purchases medium`, h.wallet)

@@ -32,7 +32,7 @@ func TestOldRecipesWorkWithCurrentServers(t *testing.T) {
 			s.install(t)
 			s.startServers(t)
 
-			t.Run("shops", s.testLibraries) // it also installs the wheel
+			t.Run("shops", s.testLibraries) // this subtest also installs the wheel
 			t.Run("jobs", s.testJobsFollowGrants)
 			t.Run("Go", s.testGoRead)
 		})

@@ -19,16 +19,16 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestProviderRecipesWorkWithStockJWTLibraries runs the workflow of docs/reference/provider-api.md five times in each language, with 21
-// signatures each time. About half of these 105 ECDSA signatures are high-S. A proof verifies only if the registry has stored the
-// low-S form.
+// TestProviderRecipesWorkWithStockJWTLibraries runs the workflow of docs/reference/provider-api.md five times in each language,
+// with 21 signatures each time. About half of these 105 ECDSA signatures are high-S. The registry must convert those to low-S
+// before storing them, or their proofs will not verify.
 func TestProviderRecipesWorkWithStockJWTLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	testProviders(t, e2e.Root(), 5)
 }
 
-// testProviders runs the provider recipes from the checkout at the path recipes.
+// testProviders runs the provider recipes of the given checkout.
 func testProviders(t *testing.T, recipes string, rounds int) {
 	for library, program := range map[string]string{"jose": "node provider.mjs", "PyJWT": "/usr/bin/python3 provider.py"} {
 		t.Run(library, func(t *testing.T) {

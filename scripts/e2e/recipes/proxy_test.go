@@ -27,8 +27,8 @@ LogLevel Connect
 LogFile "tinyproxy.log"
 `
 
-// TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on the public and the
-// private address, and the proxy would connect to either, so only the library can reject the private one.
+// TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on both the public and
+// the private address, and the proxy connects to either. Any refusal of the private address must therefore come from the library.
 func TestLibrariesReadThroughProxy(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// "dcann demo" writes its settings to the shell file "env". After a kill, that file must be gone, and sourcing a copy of it must
-// fail. The second round checks that a new demo can reuse the directory.
+// "dcann demo" writes its settings to the shell file "env". After the demo is killed, that file must be gone, and sourcing a copy
+// of it must fail. The second round checks that a new demo can reuse the directory.
 func TestKilledDemoLeavesNoUsableEnvFile(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -35,7 +35,8 @@ type statusScene struct {
 	deadline time.Duration
 }
 
-// This test drives grants at real gates into each state. The shared test vectors cover the cases that need a registry operator.
+// This test puts grants into each state, at real gates. States that need action by a registry operator are covered by the shared
+// test vectors instead.
 func TestLibrariesAgreeOnGrantStatus(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -145,7 +146,7 @@ func (s statusScene) ask(g *grant.Grant) map[string]string {
 	return got
 }
 
-// awaitProof waits until the resolver's proof of the shop is dated no earlier than the Unix time at.
+// awaitProof waits until the resolver has a proof of the shop from the given Unix time or later.
 func (s statusScene) awaitProof(at int64) {
 	s.t.Helper()
 	testkit.Eventually(s.t, "the registry has proved the time", func() bool {

@@ -26,7 +26,8 @@ func (s *fixture) releasedLibraries(t *testing.T, release released.Release) stri
 	return dir
 }
 
-// The manual's commands must replace the installed library, even if the old package file is still there or has the same version.
+// The manual's commands must replace the installed library, even if the old package file still exists, or the old and new
+// packages have the same version.
 func TestUpgradeReplacesLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

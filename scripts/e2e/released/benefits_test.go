@@ -190,7 +190,8 @@ func TestUpgradeKeepsCoalitionMembersAndPublishedTable(t *testing.T) {
 		s.Must(os.CopyFS(s.Path(copyTo), os.DirFS(s.Path("club"))))
 	}
 
-	// Make the old release write three data directories: one before publishing, one after, and one with only the marker file.
+	// Make the old release write three data directories: one from before the table is published, one from after, and one with
+	// only the marker file.
 	serve("club")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()

@@ -33,8 +33,8 @@ func (s *site) secondVault() (id string) {
 	return id
 }
 
-// A strand moves from the previous release's gate to a current gate, and back. Its files, the active second.grant and the
-// revocation of first.grant must move with it. StartGate creates both grants and the file "kept".
+// A strand moves from the previous release's gate to a current gate, and back. Three things must move with it: its files, the
+// active second.grant, and the revocation of first.grant. StartGate creates both grants and the file "kept".
 func TestStrandCanMoveBetweenOldAndNewGates(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
@@ -98,8 +98,8 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	s.expectGateWorks()
 }
 
-// A move with the old release stops after freezing the strand, because the registry accepts no writes. The current release
-// finishes the move from another device.
+// The old release begins a move and freezes the strand, but cannot continue because the registry accepts no writes. The current
+// release finishes the move from another device.
 func TestUnfinishedStrandMoveResumesAfterUpgrade(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

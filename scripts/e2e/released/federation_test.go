@@ -112,7 +112,7 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	for _, path := range cached {
 		resolved[path] = s.JSONValues(s.AwaitText(n.resolver+path, `"stale":true`))
 	}
-	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // a kill may lose cached responses, by design
+	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
 
 	// Start the current resolver and cosigners, and compare their responses.
 	s.Program = s.current
@@ -145,8 +145,8 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 
 var cosignedLine = regexp.MustCompile(`(?m)^(\S+): cosigned up to size (\d+)$`)
 
-// expectSizesPreserved compares a cosigner's home page before and after a kill. No cosigned log size may shrink, but one may grow
-// if the cosigner signed again in between.
+// expectSizesPreserved compares a cosigner's home page before and after a kill. No cosigned log size may shrink. A size may grow,
+// because the cosigner may have signed again in between.
 func (s *site) expectSizesPreserved(name, before, after string) {
 	s.T.Helper()
 	for log, size := range sizes(before) {

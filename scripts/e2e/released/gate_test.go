@@ -70,7 +70,7 @@ func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
 	s.Await(func() error {
 		_, err := s.TryRun("vault ls purchases")
 		return err
-	}) // the gate refuses logins within the second of the restore
+	}) // the gate refuses logins in the same second as the restore
 	s.expectGateWorks()
 }
 
@@ -110,8 +110,8 @@ func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 	s.awaitRevoked()
 }
 
-// The current gate erases a customer who still has grants. The previous release must be able to replay that from the revocation
-// journal, and must then honour none of the grants.
+// The current gate erases a customer who still has grants. The previous release must replay the erasure from the revocation
+// journal, and then reject all of that customer's grants.
 func TestDowngradedGateReplaysErasure(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

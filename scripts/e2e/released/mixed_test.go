@@ -62,7 +62,7 @@ func (c *mixedCluster) lead(n int) {
 // A leader loses quorum while a follower of the other release is forwarding a write.
 func TestOutcomeIsUnknownIfMixedClusterLosesQuorum(t *testing.T) {
 	testkit.SkipIfShort(t)
-	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader must stay long enough to propose after losing quorum
+	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader must remain leader long enough to propose after losing quorum
 	c := newMixedCluster(t, flags)
 
 	for _, leader := range bothLeaders {
@@ -239,8 +239,8 @@ func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	}
 }
 
-// The status command of each release works with the nodes of each release. The last backup is shown only if both are the current
-// release.
+// The status command of each release works with the nodes of each release. It shows the last backup only if the command and the
+// node are both from the current release.
 func TestClusterStatusCommandWorksAcrossReleases(t *testing.T) {
 	c := newMixedCluster(t, "--min-free 32MiB")
 	c.Run("backup --admin unix:xa/n2/data/admin.sock --to xa.backup")

@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nextRelease builds a made-up future release with one more cluster version and two new record fields. It rejects the field Motto
-// until the cluster has that version. The field Forgotten deliberately lacks that guard.
+// nextRelease builds a made-up future release with one more cluster version and two new record fields. That release rejects the
+// field Motto until the cluster reaches the new version. The field Forgotten deliberately lacks this guard.
 func nextRelease(t *testing.T) (program string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -144,7 +144,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 
-	// A field without that guard gets into the Raft log. The old node must exit rather than diverge.
+	// An operation with the unguarded field Forgotten gets into the Raft log. The old node must exit rather than diverge.
 	s.Must(s.submit(urls[1], newCreateOpWith(t, "Forgotten")))
 	expectN3Exits := func() {
 		t.Helper()

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The previous release's commands work against a current node. fill creates the records, including Alice's passport, which was
-// recovered after a theft and has a vault whose endpoint has changed.
+// The previous release's commands work against a current node. s.fill creates the records. They include Alice's passport, which
+// was recovered after a theft, and her vault, whose endpoint has changed.
 func TestPreviousReleaseClientWorksWithCurrentNode(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
@@ -68,7 +68,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 		s.StartNode(node)
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
-		if i == 0 { // make the upgraded node lead the old ones, whichever led before
+		if i == 0 { // make the upgraded node the leader of the old ones
 			s.Await(func() error { return s.EnsureLeader("n1") })
 			w.awaitMoreWrites()
 		}
@@ -251,7 +251,7 @@ func TestBothReleasesExplainWhyPeerIsUnreachable(t *testing.T) {
 	s.StartNode("xa/n3")
 	s.AwaitHealthy(urls)
 
-	// Start one node of each release that has not been joined yet. Members of both releases must reject it.
+	// For each release, start a node that has not joined the cluster. Members of both releases must reject these nodes.
 	const unknown = " (it does not know this node as a member)"
 	for i, program := range programs {
 		s.Program = program

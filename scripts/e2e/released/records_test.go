@@ -19,7 +19,7 @@ func (s *site) restart(url string, signal syscall.Signal) {
 // records holds the identifiers of the test's records, one in each state.
 type records struct{ vault, shop, alice, deactivated, erased string }
 
-// fill writes every kind of entry to registry xa. It calls halfway about midway through.
+// fill writes every kind of entry to registry xa. It calls halfway() after about half of them.
 func (s *site) fill(halfway func()) (r records) {
 	s.T.Helper()
 	s.NewKeys("safe", "grants", "thief", "bob", "carol")

@@ -52,7 +52,7 @@ func (r Release) String() string { return string(r[:min(7, len(r))]) }
 // Tree returns a directory with the files of the release. Callers share it and must not change it.
 func (r Release) Tree(ctx context.Context) (string, error) {
 	return r.cached("tree", func(dir string) error {
-		// In a subdirectory, git archive would pack only that directory.
+		// In a subdirectory, "git archive" would pack only that directory.
 		top, err := run(ctx, "", "git", "rev-parse", "--show-toplevel")
 		if err != nil {
 			return fmt.Errorf("release %s is made from the git history, so run this in a clone: %w", r, err)
@@ -87,8 +87,8 @@ func (r Release) Binary(ctx context.Context) (string, error) {
 	return filepath.Join(dir, "dcann"), nil
 }
 
-// cached returns the path of name in the release's cache, and calls create if it is missing. create writes to a temporary name,
-// so an interrupted run leaves nothing that looks complete.
+// cached returns the path of the named file in the release's cache. If the file is missing, cached calls create() with a
+// temporary path, so that an interrupted run leaves nothing that looks complete.
 func (r Release) cached(name string, create func(path string) error) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// This file has the browser wallet's part of the registry sample. Each store script runs with a past release's JavaScript, and
-// the matching open script runs with the current code.
+// This file has the browser wallet's part of the registry sample. Each script named store… runs with a past release's JavaScript,
+// and the matching open… script runs with the current code.
 
 // browser runs a script in the site's directory, with the browser wallet from the same release as s.Program.
 func (s *site) browser(script string, args ...string) {
@@ -39,9 +39,9 @@ const device = { decoys: keys.decoys };
 for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.fromCryptoKeys(keys[use]);
 `
 
-// wishes is the preamble of the two scripts below. It fakes only the passport and the vault, which stores files in the site's
-// directory. The key, the format, and the strand and file names come from the real wallet. The passport has the strand that
-// apps/FORMAT.md names.
+// wishes is the preamble of the two scripts below. It fakes only the passport and the vault. The fake vault stores files in the
+// site's directory, and the fake passport has the strand that apps/FORMAT.md names. The key, the format, and the strand and file
+// names come from the real wallet.
 const wishes = `
 const vault = { async send(route, { method, body }) {
   const file = 'vault-' + encodeURIComponent(route);

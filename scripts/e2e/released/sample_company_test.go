@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// This file has the connector's and the accreditation desk's parts of the vault sample. A release runs the store functions once.
-// The open functions check the stored result with the current program.
+// This file has the connector's and the accreditation desk's parts of the vault sample. The functions named store… run once, with
+// a past release. Those named open… check the stored result with the current program.
 
 // storeConnector starts and backs up a connector, and saves the values that openConnector needs in the notes.
 func (s *site) storeConnector() {
@@ -66,7 +66,7 @@ func (s *site) expectLoginRequirements() {
 
 	tooLittle := "&nonce=2"
 	enough := "&nonce=2&code_challenge_method=S256&code_challenge=" + oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())
-	if s.releaseAtLeast("c7dd9ab") { // its "connector init" writes "require: nonce"
+	if s.releaseAtLeast("c7dd9ab") { // from this release on, "connector init" writes "require: nonce"
 		tooLittle = ""
 		enough = "&nonce=2"
 	}

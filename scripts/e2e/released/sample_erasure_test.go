@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// Data that an old release has erased, but not yet scrubbed from its files, must be scrubbed after an upgrade. a74ec59 is the
-// last release with the hourly erasure scrub.
+// If an old release has erased data but not yet scrubbed it from its files, the current release must scrub it after the upgrade.
+// The last release with the hourly erasure scrub is a74ec59.
 func TestStoredSampleIsScrubbedAfterUpgrade(t *testing.T) {
 	releases := append(since("e5887fb"), released.All()[releaseIndex("a74ec59")])
 	sample(t, "erasure", releases, storeErasure, openErasure)

@@ -21,8 +21,8 @@ func TestStoredRegistrySamplesAreStillReadable(t *testing.T) {
 	sample(t, "registry", since("2bd6f12"), storeRegistry, openRegistry)
 }
 
-// storeRegistry makes a release write a registry, wallets and backups. The restart flushes the first half of the entries to the
-// state. The second half is only in the Raft log when the node is killed.
+// storeRegistry makes a release write a registry, wallets and backups. A restart halfway through flushes the first half of the
+// entries to the state. The second half exists only in the Raft log when the node is killed.
 func storeRegistry(s *site) {
 	url := s.StartSingleNode()
 	r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
@@ -124,7 +124,7 @@ func openRegistry(s *site) {
 	s.expectRegistryWorks(r)
 	s.openWallets()
 
-	// Lose the node's data, and restore the release's backup.
+	// Delete the node's data, and restore the release's backup.
 	s.StopServer("xa/n1", syscall.SIGKILL)
 	s.Must(os.RemoveAll(s.Path("xa/n1/data")))
 	backup := "xa.backup"
@@ -174,8 +174,8 @@ func (s *site) openWallets() {
 	if s.releaseAtLeast("ff90e8a") {
 		text, err := os.ReadFile(s.Path("sheet.txt"))
 		s.Must(err)
-		// A recovery sheet from the browser wallet has different comments: they are in the holder's language, and include the
-		// wallet's URL.
+		// The comment lines differ in a recovery sheet from the browser wallet: they are in the holder's language, and include
+		// the wallet's URL.
 		s.WriteFile("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
 		for _, name := range []string{"sheet", "browser"} {

@@ -57,7 +57,7 @@ func openVault(s *site) {
 		s.Await(func() error {
 			_, err := s.TryRun("vault ls purchases")
 			return err
-		}) // the gate refuses logins within the second of a restore
+		}) // the gate refuses logins in the same second as a restore
 		s.ExpectOutput("the file kept", "vault get purchases/kept")
 		s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
 	}
@@ -83,7 +83,7 @@ func openVault(s *site) {
 		s.withGateFromBackupDir(start, expectServing)
 	}
 
-	// Lose the gate's data, and restore the release's backup.
+	// Delete the gate's data, and restore the release's backup.
 	s.StopServer("gate", syscall.SIGKILL)
 	s.Must(os.RemoveAll(s.Path("gate")))
 	s.Run("gate restore --data gate --revocations revocations gate.backup")
@@ -96,7 +96,7 @@ func openVault(s *site) {
 	}
 }
 
-// backUpGateToDir adds a gate backup to the directory "gate-backups". With --journal, it adds only a change file of the
+// backUpGateToDir adds a gate backup to the directory "gate-backups". With "--journal", it adds only a change file of the
 // revocation journal.
 func (s *site) backUpGateToDir(flags string) {
 
@@ -107,7 +107,7 @@ func (s *site) backUpGateToDir(flags string) {
 var journalTime = regexp.MustCompile(`--accept-journal-copy (\S+Z)`)
 
 // withGateFromBackupDir restores the gate from "gate-backups" without its live revocation journal, so the revocation must come
-// from a change file. It calls start and check, and then puts the journal back.
+// from a change file. It calls start() and check(), and then puts the journal back.
 func (s *site) withGateFromBackupDir(start, check func()) {
 	s.StopServer("gate", syscall.SIGKILL)
 	s.Must(os.RemoveAll(s.Path("gate")))
@@ -230,8 +230,8 @@ func (s *site) storeCustomers() {
 	s.recordOutput("gate invitation list --data gate")
 }
 
-// openCustomers checks the billing list and the invitations. It must run before any traffic, which would change the metered usage
-// if the test runs in the sample's month.
+// openCustomers checks the billing list and the invitations. It must run before any traffic reaches the gate. Traffic would
+// change the metered usage if the test runs in the month in which the sample was made.
 func (s *site) openCustomers() {
 	s.expectRecordedOutput(s.text("bill"), "deletedBytes", "grants")
 	s.expectRecordedOutput("gate invitation list --data gate", "status")

@@ -32,7 +32,7 @@ func storeZone(s *site) {
 	for _, name := range cosigners {
 		s.notes.Texts[name+" cosigned"] = s.AwaitText(n.cosigners[name], "cosigned up to size")
 	}
-	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // a kill may lose cached responses, by design
+	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
 }
 
 // openZone renews the stored zone with the new addresses. The cosigners start while the registries are down, so the log sizes

@@ -24,11 +24,11 @@ type notes struct {
 	Shown     map[string]any    // the release's responses, keyed by command or path
 }
 
-// sample runs the function open on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive holds the files that the
-// function store created with that release, using the version of store from that time.
+// sample calls open() on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive holds the files that store()
+// created with that release. The code of store() may have changed since.
 //
-// open must pass on any later date. So it renews certificates and zones as their operators would, and compares nothing that
-// expires. The tests that run the previous release's binary cover the values that expire.
+// open() must pass on any later date. It therefore renews certificates and zones as their operators would, and compares nothing
+// that expires. Values that expire are covered by the tests that run the previous release's binary.
 func sample(t *testing.T, name string, releases []released.Release, store, open func(*site)) {
 	fileOf := func(r released.Release) string { return filepath.Join("testdata", r.String(), name+".tar.zst") }
 
@@ -84,8 +84,8 @@ func (s *site) recordOutput(line string) {
 	s.notes.Shown[line] = s.JSONValues(s.Run("%s -o json", line))
 }
 
-// expectRecordedOutput checks that a command prints what recordOutput saved. ignored names JSON members that depend on the date
-// or on an address.
+// expectRecordedOutput checks that a command prints what recordOutput saved. It skips the JSON members in "ignored", which depend
+// on the date or on an address.
 func (s *site) expectRecordedOutput(line string, ignored ...string) {
 	s.T.Helper()
 	if s.notes.Shown[line] == nil {

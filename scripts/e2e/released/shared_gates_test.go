@@ -19,8 +19,9 @@ import (
 // shopToken returns a new token from the gate at the provider's endpoint.
 func (s *site) shopToken() string { return s.Run("token --key shop-sign.pem second.grant") }
 
-// checkToken sends token to the gate whose /readyz URL is readyz, and returns an error unless the response has the given status.
-// It requests a file outside the grant, so the status is 403 if the gate has the token's secret, and 401 otherwise.
+// checkToken sends a token to a gate, and returns an error unless the response has the given status. The gate is identified by
+// its /readyz URL. The request is for a file outside the grant, so the status is 403 if the gate has the token's secret, and 401
+// otherwise.
 func (s *site) checkToken(readyz, token string, status int) error {
 	r, err := http.NewRequestWithContext(s.T.Context(), http.MethodGet, strings.Replace(readyz, "dcann/readyz", "s/other/file", 1), nil)
 	s.Must(err)

@@ -26,7 +26,7 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 	n := s.startNetwork()
 	shop := s.RegisterCompany()
 
-	// Upgrade only the nodes, and withhold a suspended company.
+	// Upgrade only the nodes. One of them withholds a company's record, and the company is then suspended.
 	s.Program = s.current
 	s.Start("xa/n1", "%s --withhold %s=order-17", s.StopServer("xa/n1", syscall.SIGTERM), shop)
 	s.Start("xb/n1", "%s", s.StopServer("xb/n1", syscall.SIGTERM))

@@ -52,7 +52,7 @@ func TestUpgradedWalletResendsWriteWhoseResponseWasLost(t *testing.T) {
 	node, err := url.Parse(s.StartSingleNode())
 	s.Must(err)
 
-	// Until answering is set, the proxy forwards each write and then cuts the connection.
+	// Until the "answering" flag is set, the proxy forwards each write and then cuts the connection.
 	var answering atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(node)
 

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// procedureBackup backs up to a directory under writes, and restores to a new cluster and to a single node.
+// procedureBackup backs up to a directory while clients write, and restores to a new cluster and to a single node.
 func procedureBackup(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter(voters...)
@@ -76,8 +76,8 @@ func (d *workspace) backUpChanges(node string) {
 	d.mustRun(dcannOn(node, "backup --changes"))
 }
 
-// procedureBucket loses the disks of two voters. The third voter was already down, so the bucket has newer writes than that
-// voter, and the registry must be restored from the bucket.
+// procedureBucket simulates the loss of two voters' disks. The third voter was already down, so the bucket has newer writes than
+// that voter, and the registry must be restored from the bucket.
 func procedureBucket(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()
@@ -118,14 +118,14 @@ func procedureBucket(t *testing.T) {
 	expectText(t, g.run("--purge"), "deleted the old data")
 	g.end()
 
-	// The bucket now has a later timeline too.
+	// The bucket now holds two timelines: the original one, and the restored registry's.
 	g = d.section("Choosing a timeline").with("3f9c01d27ab4", timeline[1])
 	expectText(t, g.run("--timeline"), timeline[0])
 	g.end()
 }
 
-// procedureNewServers loses all servers, and restores from the bucket onto new servers at other addresses, using only the
-// operator's directory D.
+// procedureNewServers simulates the loss of all servers. It restores from the bucket onto new servers at other addresses, using
+// only the operator's directory D.
 func procedureNewServers(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// moreProxies is appended to the manual's haproxy.cfg. Its first proxy forwards TCP, and sends health checks with HAProxy's
+// moreProxies is appended to the manual's haproxy.cfg. The first added proxy forwards TCP, and sends health checks with HAProxy's
 // default HTTP method.
 const moreProxies = `
 listen tcp

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// connectWithStolenKey copies the first node's key, and uses it to connect to the second node. The returned function reports
-// whether the second node still responds.
+// connectWithStolenKey copies the key of the node "from", and uses it to connect to the node "to". The returned function reports
+// whether that node still responds.
 func (d *workspace) connectWithStolenKey(from, to string) (answers func() bool) {
 	d.t.Helper()
 	stolenDir := filepath.Join(d.dir, "loot")

@@ -46,8 +46,8 @@ func (g *guide) withSetting(setting string) *guide {
 	return g.with("cluster init", "cluster init --set "+setting)
 }
 
-// onEach runs the commands up to and including the one that contains part. It does so once for each node, with that node's name
-// in place of n1.
+// onEach runs the commands up to and including the one that contains the given text. It does so once for each node, with that
+// node's name in place of n1.
 func (g *guide) onEach(part string, nodes ...string) {
 	g.t.Helper()
 	left := 0
@@ -75,7 +75,7 @@ func (g *guide) end() {
 	}
 }
 
-// next removes and returns the next command without running it. The command must contain part.
+// next removes and returns the next command without running it. The command must contain the given text.
 func (g *guide) next(part string) string {
 	g.t.Helper()
 	if len(g.left) == 0 || !strings.Contains(g.left[0], part) {
@@ -86,13 +86,13 @@ func (g *guide) next(part string) string {
 	return line
 }
 
-// run runs the next command, which must contain part, and returns its output.
+// run runs the next command, which must contain the given text, and returns its output.
 func (g *guide) run(part string) string {
 	g.t.Helper()
 	return g.mustRun(g.next(part))
 }
 
-// runThrough runs the commands up to and including the next one that contains part.
+// runThrough runs the commands up to and including the next one that contains the given text.
 func (g *guide) runThrough(part string) string {
 	g.t.Helper()
 	for len(g.left) > 0 && !strings.Contains(g.left[0], part) {
@@ -142,8 +142,8 @@ var procedures = map[string]func(*testing.T){
 	"Replacing the CA":                 nil, // run by procedureCertificate
 }
 
-// TestRunbookProceduresWorkAsWritten runs every procedure in the manual, command by command, on real nodes. Except in the bootstrap procedure, the
-// cluster has grown from a single node, which has since been removed.
+// TestRunbookProceduresWorkAsWritten runs every procedure in the manual, command by command, on real nodes. The tests use a
+// cluster that began as a single node, grew, and then had that node removed. Only the bootstrap procedure does not.
 func TestRunbookProceduresWorkAsWritten(t *testing.T) {
 	t.Parallel()
 	for title := range e2e.Procedures(t) {

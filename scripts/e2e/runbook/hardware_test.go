@@ -75,7 +75,7 @@ func (h *hardwareSite) witnessURL() string { return h.url("laptop") + ":7410" }
 const readEmail = `curl -s -H "Authorization: Bearer $(cat connector/app.secret)" ` +
 	`"http://127.0.0.1:7413/v1/customers/$ADA/records/email"`
 
-// newHardwareSite generates one key in the HSM for each label in curves, and writes LABEL.pem for each.
+// newHardwareSite generates one key in the HSM for each label in the "curves" map, and writes a file LABEL.pem for each key.
 func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	for _, tool := range []string{"softhsm2-util", "pkcs11-tool", "ssh-agent", "ssh-add"} {
 		testkit.ToolPath(t, tool)
@@ -84,7 +84,7 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	h := &hardwareSite{workspace: newWorkspace(t)}
 	h.must(os.Remove(filepath.Join(h.dir, "bin", "dcann")))
 	h.must(os.Symlink(bothBuilds(t), filepath.Join(h.dir, "bin", "dcann"))) // the laptop also runs applications
-	h.nodeUID = 0                                                           // all servers share one agent, which serves only its own user
+	h.nodeUID = 0                                                           // the shared ssh-agent only serves its own user
 	h.export("MODULE", h.mustRun("realpath /usr/lib/softhsm/libsofthsm2.so"))
 	h.export("SOFTHSM2_CONF", filepath.Join(h.dir, "softhsm2.conf"))
 	h.export("SSH_AUTH_SOCK", filepath.Join(h.dir, "agent.sock"))
@@ -103,7 +103,7 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	return h
 }
 
-// block returns the first shell block on a manual page that contains part.
+// block returns a manual page's first shell block that contains the given text.
 func (h *hardwareSite) block(page, part string) string {
 	h.t.Helper()
 	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(e2e.ReadFile(h.t, "docs/"+page), -1) {
@@ -165,7 +165,7 @@ func (h *hardwareSite) startAgent() {
 }
 
 // moveCheckpointKey bootstraps a registry with its checkpoint key in a file, and follows the runbook to switch to a key in the
-// HSM. It writes next.txt, a trust file that accepts only the log's and the witness's HSM keys.
+// HSM. It writes the trust file next.txt, which lists only HSM keys: the log's and the witness's.
 func (h *hardwareSite) moveCheckpointKey() {
 	h.boot(voters...)
 	h.section("Founding a registry").with("--country xa", "--country xa --accreditation operator.pem").withSetting("shutdown-delay=0s").all()

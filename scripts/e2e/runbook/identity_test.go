@@ -68,7 +68,8 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", `"status":"revoked"`)
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 
-	// A restore checks the state's hash after each change file. All approvals come after the only full backup.
+	// Every approval was made after the only full backup, so they are all in the change files. A restore checks the state's hash
+	// after each of those files.
 	changes := s.Run(backup + " --changes")
 	if files, _ := filepath.Glob(s.Path("backups/*.backup")); len(files) != 1 {
 		t.Fatalf("the full backups are %v, beside %s: expected one", files, changes)
@@ -194,8 +195,8 @@ func (s identityScene) submitBeside(name, other string) {
 	}
 }
 
-// awaitResolver waits until the resolver's copy of the provider's record contains text, and then until each of w's loops has
-// succeeded again.
+// awaitResolver waits until the resolver's copy of the provider's record contains the given text. It then waits for one more
+// success in each of w's loops.
 func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	s.T.Helper()
 	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)
@@ -206,8 +207,8 @@ func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	}
 }
 
-// lookupWatch runs three loops: it looks up the customer at the resolver and at n2, and reads a file through the gate as the
-// company.
+// lookupWatch runs three loops. Two look up the customer, at the resolver and at n2. The third reads a file through the gate as
+// the company.
 type lookupWatch struct {
 	strict atomic.Bool     // set while the registry has a leader, so every lookup must succeed
 	rounds [3]atomic.Int64 // the number of successes in each loop

@@ -143,8 +143,8 @@ func procedureDeadDisk(t *testing.T) {
 	d.expectRecords(w.end(), "n2", "n3")
 }
 
-// A node that bootstrapped a registry alone loses its disk while the nodes that joined later are down. It must wait to rejoin: if
-// it bootstrapped again, there would be two registries.
+// The founder is the node that bootstrapped the registry on its own. It loses its disk while the other nodes are down. It must
+// wait to rejoin: if it bootstrapped again, there would be two registries.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -186,8 +186,8 @@ func procedureAddVoter(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n4")
 }
 
-// procedureRemoveNode removes n3 from the cluster. The removal is rejected while n2 is down, and otherwise works even if n3 is the
-// leader.
+// procedureRemoveNode removes n3 from the cluster. The removal is rejected while n2 is down. With n2 up it succeeds, even if n3
+// is the leader.
 func procedureRemoveNode(t *testing.T) {
 	d := newGrownCluster(t)
 	g := d.section("Removing a node")
@@ -216,7 +216,7 @@ func procedureRemoveNode(t *testing.T) {
 	d.awaitHealthy("n1", 3)
 	d.expectRecords(w.end(), "n1", "n2", "n3")
 
-	// A removed follower usually never receives the entry that removes it, so it keeps starting elections until it is stopped.
+	// A removed follower usually does not receive the entry that removes it, so it keeps starting elections until it is stopped.
 	d.makeLeader("n1")
 	expectNoWarning = d.watchWarnings()
 	before := len(d.log("n3"))
@@ -230,7 +230,8 @@ func procedureRemoveNode(t *testing.T) {
 	expectNoWarning()
 }
 
-// procedureMajority loses two of three voters. n3 is recovered as a cluster of one with all its data, and the others rejoin.
+// procedureMajority simulates the loss of two of three voters. n3 is recovered as a cluster of one with all its data, and the
+// others rejoin.
 func procedureMajority(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter("n1", "n2", "n3").end()
@@ -282,7 +283,7 @@ func procedureMajority(t *testing.T) {
 	d.expectRecords(append(ids, w.end()...), "n1", "n2", "n3")
 }
 
-// TestClusterRecoversFromReplicaAfterLosingAllVoters loses all voters. The replica has writes that no backup has.
+// TestClusterRecoversFromReplicaAfterLosingAllVoters recovers from a replica, which has writes that no backup has.
 func TestClusterRecoversFromReplicaAfterLosingAllVoters(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// auditedCountry is a new country of three servers, each with a node and an auditor, under the default quorum.
+// auditedCountry is a new country with the default quorum. Each of its three servers runs a node and an auditor.
 type auditedCountry struct {
 	*sitetest.Site
 	nodes    []string          // URLs
@@ -52,7 +52,7 @@ func (c *auditedCountry) newName() string {
 	return fmt.Sprint("file-", c.files)
 }
 
-// newAuditor gives a server's auditor a new key and an empty directory. It returns the --auditor flag that adds the auditor to
+// newAuditor gives a server's auditor a new key and an empty directory. It returns the "--auditor" flag that adds the auditor to
 // the root zone.
 func (c *auditedCountry) newAuditor(server string) string {
 	c.Must(os.RemoveAll(c.Path(server)))
@@ -157,7 +157,8 @@ func TestAuditorQuorumSurvivesRestartsAndCompromisedServer(t *testing.T) {
 	s.ExpectOutput(" 0 unverifiable", "cluster check --full --config xa/n1/node.yaml")
 }
 
-// replaceCheckpointKey rotates the checkpoint key on n1 and n2. flag is added to the first of the two root zone changes.
+// replaceCheckpointKey rotates the checkpoint key on n1 and n2, which takes two root zone changes. The given flag is passed to
+// the first change.
 func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	logKey := func(file string) string {
 		_, line, _ := strings.Cut("\n"+c.Run("trust --key %s --origin xa.example/xa", file), "\nlog ")

@@ -85,7 +85,7 @@ func procedurePromotion(t *testing.T) {
 	d.stop("r1")
 	d.start("r1")
 
-	// Run the section's last command, the join, too early on purpose.
+	// Deliberately run the section's last command, the join, before r1 has the settings to sign checkpoints.
 	d.expectRefusal(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
 	d.awaitStatus("n1", "r1 gets no vote")
 	g.runThrough("dcann cluster join")
@@ -137,7 +137,7 @@ func procedurePolicy(t *testing.T) {
 	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.mustRun(showPolicy), newKey) })
 	g.end()
 
-	// n3's config file still names the first policy, but n3 must restart with the new one.
+	// n3 must use the new policy after a restart, although its config file still names the first one.
 	d.stop("n3")
 	d.start("n3")
 	d.awaitHealthy("n1", 3)
@@ -174,7 +174,7 @@ func procedureRollingRestart(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("n1", "n2", "n3")
 
-	// While n3 is down, the commands must leave n1 running.
+	// While n3 is down, the procedure's commands must refuse to stop n1.
 	d.kill("n3")
 	before := d.servers["n1"].process()
 	restart := d.section("Rolling restart").with("--retry 2m", "--retry 0s").next("systemctl restart")
@@ -233,8 +233,8 @@ func procedureUpgrade(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
-// procedureMoving changes the address of the voter n3, which is listed in every node's config file, and then the address of a
-// replica.
+// procedureMoving first changes the address of the voter n3, which every node's config file lists. It then changes the address of
+// a replica.
 func procedureMoving(t *testing.T) {
 	d := newGrownCluster(t)
 	listing := d.section("Updating the voter list")
@@ -269,7 +269,8 @@ func procedureMoving(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n2", "n3", "r1")
 }
 
-// leaveFirstAddress makes a node listen for peers only at NAME.dc2.fr.example, from its next start.
+// leaveFirstAddress makes a node listen for peers only at its second address, NAME.dc2.fr.example. This takes effect at its next
+// start.
 func (d *workspace) leaveFirstAddress(name string) {
 	d.t.Helper()
 	d.mustRun(on(name, "sed -i /^node-listen/s/:7500/"+d.secondIP(name)+":7500/ /etc/dcann/node.yaml"))

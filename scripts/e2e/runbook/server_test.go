@@ -24,7 +24,7 @@ type server struct {
 	workspace *workspace
 	name      string
 	dir       string        // holds etc, lib and backups: the server's /etc/dcann, /var/lib and /var/backups
-	notified  chan struct{} // receives when the node tells systemd that it is ready
+	notified  chan struct{} // signalled when the node tells systemd that it is ready
 
 	mu      sync.Mutex
 	node    *proc.Process   // the latest process; nil before the first start

@@ -27,7 +27,7 @@ func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// contextBeforeDeadline returns a context that ends a minute before the deadline of go test. At the deadline, go test would
+// contextBeforeDeadline returns a context that ends a minute before the deadline of "go test". At the deadline, "go test" would
 // end the process without running the cleanups.
 func contextBeforeDeadline(t *testing.T) context.Context {
 	ctx := t.Context()
@@ -104,9 +104,9 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 	return nil
 }
 
-// The leader's disk stops accepting writes, so the node cannot even shut down normally. That must not disturb the other nodes:
-// one of them becomes the leader, and the stalled node reports that it is not ready. Its process exits, so that it is restarted.
-// When the disk works again, the node returns with every acknowledged write.
+// The leader's disk stops accepting writes, so the node cannot even shut down normally. That must not disturb the other nodes,
+// and one of them must become the leader. The stalled node reports that it is not ready, and then exits so that it will be
+// restarted. When the disk works again, the node returns with every acknowledged write.
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

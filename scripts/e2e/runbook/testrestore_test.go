@@ -139,13 +139,13 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 	return out, regexp.MustCompile(`(connect|send\w*)\(.*`).FindAllString(string(text), -1)
 }
 
-// A test restore (restore --rehearse) runs with the production settings. It must change no file, database or bucket, and must
+// A test restore ("restore --rehearse") runs with the production settings. It must change no file, database or bucket, and must
 // open no connection.
 func TestProductionIsUntouchedByTestRestore(t *testing.T) {
 	testkit.SkipIfShort(t)
 	p := startProduction(t)
 
-	// Back up each server. That needs connections, so it also shows that the tracing works.
+	// Back up each server. A backup opens connections, so this step also shows that strace detects them.
 	for _, b := range backupTargets {
 		if _, calls := p.traced("%s backup --config %s --to last%s", b.command, b.settings, b.command); len(calls) == 0 {
 			t.Fatalf("strace sees no call in the backup of %s", b.name)

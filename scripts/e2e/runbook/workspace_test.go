@@ -50,7 +50,7 @@ func newWorkspace(t *testing.T, tags ...string) *workspace {
 		testkit.ToolPath(t, tool)
 	}
 
-	// The user dcann must reach the directory, and TMPDIR may be private.
+	// Use /tmp, because the user "dcann" needs access to the directory, and TMPDIR may be private.
 	dir, err := os.MkdirTemp("/tmp", "runbook-")
 	if err != nil {
 		t.Fatal(err)
@@ -216,8 +216,9 @@ func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
 	return o, err == nil
 }
 
-// awaitHealthy waits until the registry has the given number of members, all are healthy, and all except replicas are voters.
-// Each member must also report ready itself, because the leader's view of a member may predate that member's last restart.
+// awaitHealthy waits until the registry has the given number of members. All must be healthy, and all except replicas must be
+// voters. Each member must also report that it is ready, because the leader's view of a member may predate that member's last
+// restart.
 func (d *workspace) awaitHealthy(node string, members int) (o wire.Overview) {
 	d.t.Helper()
 	d.await(fmt.Sprintf("%d healthy members, as %s sees them", members, node), func() bool {

@@ -1,4 +1,4 @@
-// Command typecheck type-checks packages and their dependencies for other platforms. go vet would compile everything for each
+// Command typecheck type-checks packages and their dependencies for other platforms. "go vet" would compile everything for each
 // platform, which takes many times as long.
 //
 //	typecheck [-tests] PATTERN SYSTEM/PROCESSOR...
