@@ -76,8 +76,8 @@ func (r restoredState) findings(done restore.Result, unverified bool) backups.Te
 	return found
 }
 
-// A test restore warns if the last write is more than maxCheckpointGap after the last checkpoint. Even an idle registry signs a
-// checkpoint every minute.
+// maxCheckpointGap is how far the last write may be after the last checkpoint before a test restore reports it. Even an idle
+// registry signs a checkpoint every minute.
 const maxCheckpointGap = 5 * time.Minute
 
 // restoredState describes the state that a test restore produced.
