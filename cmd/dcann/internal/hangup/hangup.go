@@ -2,7 +2,7 @@
 // a restart.
 //
 // The program's other packages take tens of milliseconds to initialise, so catching the signal in main would be too late. Go
-// initialises this package before nearly all of them, as long as no imports are added to it.
+// initialises this package before nearly all of them. Adding imports here would delay that.
 package hangup
 
 import (

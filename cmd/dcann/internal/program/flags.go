@@ -44,7 +44,7 @@ func (s *Session) SetFromEnv(f *pflag.Flag) error {
 
 const choicesAnnotation = "dcann_choices"
 
-// SetChoices declares the allowed values of a flag, for use by Set.
+// SetChoices declares the allowed values of a flag, which SetFlag enforces.
 func SetChoices(f *pflag.Flag, values ...string) { annotate(f, choicesAnnotation, values...) }
 
 // ChoicesOf returns the values declared with SetChoices, or nil.

@@ -24,14 +24,14 @@ import (
 // their connections, which stay open until Close.
 type Network struct {
 	session *Session
-	tls     *pemfile.WatchedFile[*tls.Config] // the result of TLS; nil before its first call
+	tls     *pemfile.WatchedFile[*tls.Config] // caches the TLS method's result; nil before its first call
 	refused atomic.Bool
 
 	mu      sync.Mutex
 	shared  *sharedTransports  // nil before first use
 	windows *listretry.Tracker // nil before first use
 
-	life       context.Context // context for the work that Go starts
+	life       context.Context // context for work started with the Go method
 	end        context.CancelFunc
 	background sync.WaitGroup
 }
@@ -41,7 +41,7 @@ func (n *Network) Go(work func(context.Context)) {
 	n.background.Go(func() { work(n.life) })
 }
 
-// Close cancels and waits for the work started by Go, and closes idle connections.
+// Close cancels and waits for the work started with the Go method, and closes idle connections.
 func (n *Network) Close() {
 	n.end()
 	n.background.Wait()

@@ -14,7 +14,7 @@ import (
 
 // outcome records the events of a run that Finish must report, even if the command itself succeeds.
 type outcome struct {
-	typedTrust, typedPassphrase bool // given on the command line; environment variables may go unused
+	typedTrust, typedPassphrase bool // set only by command-line flags, since environment variables may go unused
 	usedPassphrase              atomic.Bool
 	unproved                    error
 	parent                      *Session // see NewIsolatedSession
@@ -28,8 +28,8 @@ func (s *Session) RecordSecurityFlags(flags *pflag.FlagSet) {
 }
 
 // RejectUnusedPassphrase is called by a command that is about to write unencrypted secrets. It returns an error if
-// --passphrase-file is on the command line, unless the passphrase has already decrypted a key, or one of laterKeys needs it.
-// advice says how to encrypt the secrets.
+// --passphrase-file is on the command line but serves no purpose: the passphrase has decrypted no key, and none of laterKeys
+// needs it. The advice tells the user how to encrypt the secrets.
 func (s *Session) RejectUnusedPassphrase(advice string, laterKeys ...string) error {
 	if !s.outcome.typedPassphrase || s.outcome.usedPassphrase.Load() {
 		return nil
@@ -61,8 +61,8 @@ func (s *Session) WarnOfUnusedPassphrase() {
 	}
 }
 
-// NewIsolatedSession returns a session for checking a server's settings. It inherits none of the settings of s except the passphrase and
-// the output format.
+// NewIsolatedSession returns a session for checking a server's settings. From s, it inherits only the passphrase and the output
+// format.
 func (s *Session) NewIsolatedSession(env map[string]string) *Session {
 	return &Session{Stdin: s.Stdin, Stdout: io.Discard, Stderr: s.Stderr, Now: s.Now, Output: s.Output,
 		PassphraseFile: s.PassphraseFile, Env: env, outcome: outcome{parent: s}}

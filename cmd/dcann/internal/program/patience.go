@@ -35,8 +35,8 @@ func (n *Network) outages() *listretry.Tracker {
 	return n.windows
 }
 
-// RetryPolicy returns a retry policy that honours --retry. The function again selects the errors to retry. If it is nil, all errors
-// are retried.
+// RetryPolicy returns a retry policy that honours --retry. The given function selects the errors to retry. If it is nil, all
+// errors are retried.
 func (s *Session) RetryPolicy(again func(error) (bool, time.Duration)) retry.Policy {
 	return retry.Policy{For: s.Retry, First: retryPause, If: again}
 }

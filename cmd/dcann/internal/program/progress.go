@@ -25,7 +25,7 @@ func (s *Session) Progress(what string) *Progress {
 	return p
 }
 
-// SetBytes records the number of bytes copied so far, and the total. total is 0 or less if it is unknown.
+// SetBytes records the number of bytes copied so far, and the total. Pass a total of 0 or less if it is unknown.
 func (p *Progress) SetBytes(done, total int64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
@@ -38,7 +38,7 @@ func (p *Progress) SetBytes(done, total int64) {
 	}
 }
 
-// Count records the number of finished items. share is the finished fraction, from 0 to 1, or 0 if it is unknown.
+// Count records the number of finished items, and their share of the whole, from 0 to 1. A share of 0 means unknown.
 func (p *Progress) Count(done int, share float64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
@@ -64,7 +64,7 @@ func (p *Progress) End() {
 // FormatBytes returns n as text, with a unit and at most one decimal place.
 func FormatBytes(n int64) string { return bytesize.Format(n) }
 
-// Reader wraps r so that reads update the progress. total is as for SetBytes.
+// Reader wraps r so that reads update the progress. Pass a total of 0 or less if it is unknown.
 func (p *Progress) Reader(r io.Reader, total int64) io.Reader {
 	if p.w == nil {
 		return r

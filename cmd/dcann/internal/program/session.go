@@ -24,7 +24,7 @@ type Session struct {
 	Stderr  io.Writer // progress, explanations, errors
 	Env     map[string]string
 	Now     func() time.Time
-	Version string // of this binary
+	Version string // this binary's version
 	Release string // the release number, which Version may lack
 	AtEnd   func() // if set, called after all output, before the process exits
 
@@ -106,8 +106,8 @@ func (s *Session) OnCommandLine(flag string) (typed bool) {
 	return typed
 }
 
-// RejectFlags returns a usage error if any of flags is on the command line. The parameter when completes the message "--flag has
-// no effect …".
+// RejectFlags returns a usage error if any of the given flags is on the command line. The message is "--flag has no effect",
+// followed by the first argument.
 func (s *Session) RejectFlags(when string, flags ...string) error {
 	for _, flag := range flags {
 		if s.OnCommandLine(flag) {

@@ -15,7 +15,7 @@ import (
 
 const (
 	neverAnnotation   = "dcann_never"   // the value that switches the setting off
-	zeroAnnotation    = "dcann_zero"    // the default that 0 stands for
+	zeroAnnotation    = "dcann_zero"    // the default value that 0 selects
 	warningAnnotation = "dcann_warning" // a pending warning about the value that was set
 )
 
@@ -116,7 +116,7 @@ func asFraction(number string) string {
 	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
-// WarnOfSuspiciousValues prints the pending warnings about suspicious flag values that Set has recorded, and clears them.
+// WarnOfSuspiciousValues prints the pending warnings about suspicious flag values that SetFlag has recorded, and clears them.
 func (s *Session) WarnOfSuspiciousValues(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		for _, warning := range f.Annotations[warningAnnotation] {

@@ -34,15 +34,16 @@ const (
 	MetricsFile OutputKind = "metrics file of a test restore"
 	SampleFile  OutputKind = "sample"
 
-	// DownloadFile replaces a file only with --replace. The command calls CheckOverwrite itself, because only it knows whether
-	// the contents differ.
+	// DownloadFile replaces a file only with --replace. The command calls CheckOverwrite itself, because only the command knows
+	// whether the contents differ.
 	DownloadFile OutputKind = "download"
 
 	// EditedFile is a file or directory that the command modifies in place. The command reads it first, and rejects any other
 	// format.
 	EditedFile OutputKind = "edited file"
 
-	// ResumableFile is a new file, or one left by an interrupted run. The command recognises the latter, and replaces nothing.
+	// ResumableFile is a new file, or one left by an interrupted run. The command recognises a file that it can resume, and
+	// replaces nothing.
 	ResumableFile OutputKind = "resumed file"
 
 	// BackupFile is like NewOrStdout, but the check for an existing file is left to internal/backups, which has a timeout for a
@@ -134,7 +135,7 @@ func secretError(path string) error {
 	return fmt.Errorf("%s has a key or a recovery sheet, and is never written over: name another file", path)
 }
 
-// AddOutputPath checks an output path, and registers it for Write. args are the command's other arguments.
+// AddOutputPath checks an output path, and registers it for Write. Pass the command's other arguments as args.
 func (s *Session) AddOutputPath(t OutputKind, path string, args []string) error {
 	if s.targets == nil {
 		s.targets = map[string]OutputKind{}
@@ -143,7 +144,7 @@ func (s *Session) AddOutputPath(t OutputKind, path string, args []string) error 
 
 	var err error
 	switch t {
-	case ResultsFile: // an earlier result file is also a valid input list
+	case ResultsFile: // an earlier result file may be this run's input list
 		err = s.checkNotInput(path, args...)
 	case ReadyFile, MetricsFile, SampleFile, EditedFile:
 		err = s.checkNotInput(path)
@@ -180,8 +181,8 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	return nil
 }
 
-// CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents. replace
-// is the value of --replace.
+// CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents. The
+// second argument is the value of --replace.
 func (s *Session) CheckOverwrite(path string, replace bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// PrintLine writes one line of text, escaped by Visible. Text output that may contain data from a registry
-// must go through PrintLine or Visible.
+// PrintLine writes one line of text, with control characters escaped. Text output that may contain data from a registry must go
+// through PrintLine or text.EscapeControls.
 func PrintLine(w io.Writer, format string, args ...any) error {
 	_, err := io.WriteString(w, text.EscapeControls(fmt.Sprintf(format, args...))+"\n")
 	return err
@@ -29,12 +29,12 @@ func LabelIfFirstLine(i int, name string) string {
 	return name
 }
 
-// PrintTable writes rows in columns. Each cell is escaped by Visible.
+// PrintTable writes rows in columns. It escapes control characters in each cell.
 func PrintTable(w io.Writer, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), rows)
 }
 
-// PrintLabelled is like PrintTable, for rows of a label and a value. The label column is at least width wide.
+// PrintLabelled is like PrintTable, for rows of a label and a value. The label column has the given minimum width.
 func PrintLabelled(w io.Writer, width int, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
 }
@@ -50,8 +50,7 @@ func printRows(table *tabwriter.Writer, rows [][]string) {
 	_ = table.Flush()
 }
 
-// PrintContent copies untrusted content to stdout. On a terminal, it escapes the content with Visible, but keeps line ends and
-// tabs.
+// PrintContent copies untrusted content to stdout. On a terminal, it escapes control characters other than line ends and tabs.
 func (s *Session) PrintContent(content io.Reader) error {
 	if !isTerminal(s.Stdout) {
 		_, err := io.Copy(s.Stdout, content)

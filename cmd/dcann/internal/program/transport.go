@@ -115,7 +115,8 @@ func (n *Network) PublicOnlyTransport() (http.RoundTripper, error) {
 	return keepOpen{shared.guarded}, nil
 }
 
-// NewPublicOnlyTransport is like GuardedTransport, but returns a new transport with its own TLS configuration, which may be nil.
+// NewPublicOnlyTransport is like PublicOnlyTransport, but returns a new transport with its own TLS configuration, which may be
+// nil.
 func (n *Network) NewPublicOnlyTransport(config *tls.Config) http.RoundTripper {
 	switch {
 	case n.session.ProxyByName:

@@ -145,7 +145,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "frequency":
 		return input.NormaliseFrequency(typed), nil
 	case "country", "jurisdiction":
-		if f.Value.Type() == "string" { // in dcann zone, --country is a list of files
+		if f.Value.Type() == "string" { // "dcann zone" has a --country that lists files
 			country, err := input.ParseCountry(typed)
 			return string(country), err
 		}
@@ -189,7 +189,7 @@ func cleanDomain(typed string) (string, error) {
 
 var afterComma = regexp.MustCompile(`, +(https?://)`)
 
-// NormaliseID returns typed in canonical form if it is an identifier, and otherwise unchanged.
+// NormaliseID returns its argument in canonical form if it is an identifier, and otherwise unchanged.
 func NormaliseID(typed string) string {
 	if id, err := input.ParseID(typed); err == nil {
 		return string(id)
@@ -197,7 +197,7 @@ func NormaliseID(typed string) string {
 	return typed
 }
 
-// typedValue wraps a flag's value so that it parses input as Set does.
+// typedValue wraps a flag's value so that it parses input as SetFlag does.
 type typedValue struct {
 	pflag.Value
 	flag *pflag.Flag
@@ -211,7 +211,7 @@ type typedList struct {
 	pflag.SliceValue
 }
 
-// NormaliseFlagInput wraps the flags' values so that command-line input is parsed as by Set.
+// NormaliseFlagInput wraps the flags' values so that command-line input is parsed as by SetFlag.
 func NormaliseFlagInput(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Value.Type() == "YAML" { // not wrapped: the config file reader must recognise the type
@@ -224,7 +224,7 @@ func NormaliseFlagInput(flags *pflag.FlagSet) {
 		} else {
 			f.Value = value
 		}
-		if slices.Contains([]string{"0s", "[]"}, f.DefValue) { // pflag hides these from the help only for its own types
+		if slices.Contains([]string{"0s", "[]"}, f.DefValue) { // pflag's help hides these defaults only for its own types
 			f.DefValue = ""
 		}
 	})

@@ -64,8 +64,8 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
 // AwaitZone waits for a refresh in progress to end, and ignores its result. Commands that write call it, because they need the
-// zone only to verify their proof. It also stops the refresh from retrying: a zone outage must not delay the removal of a stolen
-// key.
+// zone only to verify their proof. AwaitZone stops the refresh from retrying, so that a zone outage cannot delay the removal of a
+// stolen key.
 func (s *Session) AwaitZone(ctx context.Context) error {
 	s.zone.optional.Store(true)
 

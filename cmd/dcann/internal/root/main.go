@@ -10,15 +10,14 @@ import (
 	"time"
 )
 
-// Main runs dcann with this process's arguments, and exits. packaged is the version that a packager has set, or empty.
+// Main runs dcann with this process's arguments, and exits. Its argument is the version that a packager has set, if any.
 func Main(packaged string) {
 	version = packaged
 	keepFilesPrivate()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// Restore the default signal action after a second, so that another signal ends a hung shutdown. The delay is needed because
-	// one stop request can arrive twice, such as when timeout(1) or a start script forwards a signal that its whole process group
-	// received.
+	// one stop request can arrive twice: once through the process group, and once forwarded by timeout(1) or a start script.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
 	os.Exit(Run(ctx, time.Now, os.Args[1:], os.Stdin, os.Stdout, os.Stderr, os.Environ()))
 }

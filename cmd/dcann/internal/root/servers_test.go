@@ -38,8 +38,8 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 	}
 }
 
-// For each command that it lacks, the registry-only build tells the user to install the whole program. Its list of those commands
-// must be complete.
+// When a user runs a command that the registry-only build lacks, that build tells them to install the whole program. Its list of
+// such commands must be complete.
 func TestRegistryBuildListsAllApplicationCommands(t *testing.T) {
 	t.Parallel()
 	s := &program.Session{}

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// BackupSettings say where a server's backups are stored. The backup commands write there, not the server itself.
+// BackupSettings say where a server's backups are stored. The server does not write to that location: the backup commands do.
 type BackupSettings struct {
 	Dir        string // a directory, or s3://BUCKET/PREFIX
 	Recipients []string
@@ -44,8 +44,8 @@ func (b *BackupSettings) Add(f *pflag.FlagSet) {
 	Annotate(f, isPathOrURL, "backup-dir")
 }
 
-// ReadBackupSettings reads only the backup settings, from the environment and from any server's configuration file. path may be
-// empty.
+// ReadBackupSettings reads only the backup settings, from the environment and from any server's configuration file. The path may
+// be empty.
 func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	b.Add(flags)
@@ -97,9 +97,9 @@ func (b BackupSettings) S3Options() s3.Options {
 // RollbackWarningPrefix starts the warning for a server whose data is older than its backups.
 const RollbackWarningPrefix = "the server will be held at its next start: "
 
-// PredictFailure returns an error if backups will fail for a server with this country and data directory. If the server has made
-// backups before, the result is a hard error, because backup timers may have been writing unencrypted files. Otherwise the result
-// is a Warning, because no timer may exist yet.
+// PredictFailure returns an error if backups will fail for a server with this country and data directory. It is a hard error if
+// the server has made backups before, because a timer may have been writing them unencrypted. Otherwise it is only a Warning,
+// because the server may have no timer yet.
 func (b BackupSettings) PredictFailure(country registry.Country, data string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !DisablesEncryption(value) }):

@@ -30,11 +30,11 @@ func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 		return
 	}
 	if arg := field.Tag.Get("arg"); arg != "" {
-		help = strings.Replace(help, arg, "`"+arg+"`", 1) // for pflag; a tag cannot contain backquotes
+		help = strings.Replace(help, arg, "`"+arg+"`", 1) // pflag wants backquotes, which a struct tag cannot contain
 	}
 
 	pointer := field.Value.Addr()
-	if field.Value.Kind() == reflect.String { // it may have a named type
+	if field.Value.Kind() == reflect.String { // the field may have a named string type
 		pointer = pointer.Convert(reflect.TypeFor[*string]())
 	}
 	switch p := pointer.Interface().(type) {

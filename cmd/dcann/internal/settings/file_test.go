@@ -13,7 +13,7 @@ import (
 func TestSettingsFileMustBeOneValidYAMLDocument(t *testing.T) {
 	t.Parallel()
 
-	// Each file maps to a part of its error, or to "" if it is accepted.
+	// Each case maps a file's content to a substring of the expected error, or to "" if the file is valid.
 	for text, wantError := range map[string]string{
 		"name: n1\nhttp: :80\n":                      "",
 		"---\nname: n1\n":                            "",

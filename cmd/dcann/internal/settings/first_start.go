@@ -14,14 +14,14 @@ import (
 
 // This file keeps a server that has lost its data from starting as a new one (internal/server/DESIGN.md, "A first start").
 
-// SetMarkerFile sets Settings.Marker, the marker file which shows that the server has run before. identity is the server's
-// organisation or, if it has none, its public key.
+// SetMarkerFile sets Settings.Marker, the marker file which shows that the server has run before. The identity argument is the
+// server's organisation or, if it has none, its public key.
 func (s *Settings) SetMarkerFile(identity, keyFile string) {
 	s.Marker = server.NewMarkerFile(s.kind.Name, identity, keyFile, s.Session.Env)
 }
 
-// DescribePreviousRun describes any evidence that a server with an empty store has run before, or returns "". Backups that cannot be
-// listed are not evidence.
+// DescribePreviousRun describes any evidence that a server with an empty store has run before, or returns "". A failure to list
+// the backups does not count as evidence.
 func (s *Settings) DescribePreviousRun(ctx context.Context) string {
 	sign, _ := s.priorRunEvidence(ctx, s.Backups.Dir)
 	return sign

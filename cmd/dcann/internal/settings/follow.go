@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// FollowedCountries is the "follow" setting of a resolver or a gate: the countries whose logs it follows.
+// FollowedCountries is the "follow" setting: the countries whose logs a resolver or a gate follows.
 type FollowedCountries struct{ codes []string }
 
 // Add defines the --follow flag. program.SetFlag validates its values.
@@ -17,13 +17,14 @@ func (s *FollowedCountries) Add(f *pflag.FlagSet) {
 		"`countries` whose logs to follow, such as de,fr, or all: changes apply within seconds, and unchanged records stay cached for a day")
 }
 
-// All reports whether the flag names all countries of the root zone or the trust file, including later ones.
+// All reports whether the flag is "all". That selects every country in the root zone or the trust file, including countries added
+// later.
 func (s *FollowedCountries) All() bool { return slices.Contains(s.codes, "all") }
 
 // Countries returns the value of resolver.Options.Follow.
 func (s *FollowedCountries) Countries() (all []registry.Country) {
 	for _, code := range s.codes {
-		if code != "" && code != "all" { // it is empty after a trailing comma
+		if code != "" && code != "all" { // a trailing comma gives an empty code
 			all = append(all, registry.Country(code))
 		}
 	}

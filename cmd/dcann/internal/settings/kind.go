@@ -16,7 +16,7 @@ import (
 
 // Kind describes a kind of server, such as a node or a gate: its names, its defaults, and which common features it uses.
 type Kind struct {
-	Name        string // used in messages, environment variables and dcann config check --server
+	Name        string // used in messages, environment variables and "dcann config check --server"
 	Title       string // the systemd unit's description; default: "DCANN, " + Name
 	CommandName string // the command that runs it, without "dcann"; default: Name
 
@@ -29,7 +29,7 @@ type Kind struct {
 	OrgSetting string
 
 	DefaultAddress string        // the default listen address; if empty, listening is optional
-	UsesListenFlag bool          // the setting is "listen" with the alias "http", not the reverse
+	UsesListenFlag bool          // the setting is named "listen", with the alias "http"; by default it is the reverse
 	Grace          time.Duration // the default of --shutdown-grace
 	FewConnections bool          // not public: only logs and followers connect
 
@@ -40,20 +40,20 @@ type Kind struct {
 	// at least one of the listed settings.
 	IdentifyingSettings []string
 
-	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If it is nil,
-	// all settings can. A setting that is added to a released server must not get the short variable, which may already be set
-	// for another server.
+	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If the
+	// function is nil, all settings can. A new setting of an existing server must not get the short variable, which users may
+	// already have set for another server.
 	HasShortEnvName func(setting string) bool
 
 	LogFormatFromOutput bool          // --log-format defaults to --output
-	Watchdog            time.Duration // if set, systemd awaits startup, and restarts after this long without a heartbeat
+	Watchdog            time.Duration // if set, systemd waits for startup, and restarts the server after this long without a heartbeat
 	HasSecretsFile      bool          // the unit reads variables from a file beside the configuration
 	HasBackups          bool          // the server has the backup settings
 
 	// StorePattern is a glob for the file or directory, in the data directory, that the server must not lose. It is empty if the
 	// data directory holds only caches.
 	StorePattern string
-	// HasAcceptLossFlag is set if the role has the flag --accept-loss, and detects a lost store itself with
+	// HasAcceptLossFlag is set if the role has the flag --accept-loss. Such a role detects a lost store itself, with
 	// Settings.DescribePreviousRun.
 	HasAcceptLossFlag bool
 }
@@ -108,7 +108,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	a.AtEnd = lines.Close
 	s.Args = args
 	if err := s.read(); err != nil {
-		a.LogsJSON = false // print errors in the settings as text, as "dcann config check" does
+		a.LogsJSON = false // report invalid settings as plain text, as "dcann config check" does
 		return err
 	}
 	format, err := s.Common.logHandler()
@@ -130,7 +130,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 		lines.Close()
 		os.Exit(program.ExitUnavailable)
 	}
-	SetDefaultLog(p.Log) // libraries that use the default logger would block on stderr
+	SetDefaultLog(p.Log) // otherwise, libraries that use the default logger would block on stderr
 	return program.ConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
 }
 

@@ -69,7 +69,7 @@ func (o *OrgSettings) check(s *Settings) error {
 // Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.
 func (s *Settings) Organisation() registry.ID { return registry.ID(s.Org.id) }
 
-// key splits the sign-key setting, [ID=]FILE. id is empty if the setting has none.
+// key splits the sign-key setting, [ID=]FILE, into its parts. The ID may be empty.
 func (o *OrgSettings) key() (id, file string) {
 	if id, file, named := strings.Cut(o.signKey, "="); named {
 		return id, file
@@ -77,7 +77,8 @@ func (o *OrgSettings) key() (id, file string) {
 	return "", o.signKey
 }
 
-// loadOrganisation reads the signing key and the trusted registries. It returns one error, possibly nil, for each of the two.
+// loadOrganisation reads the signing key and the trusted registries. It returns two errors, one for each step, and either may be
+// nil.
 func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
 	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id}

@@ -34,7 +34,7 @@ func Annotate(flags *pflag.FlagSet, as string, names ...string) {
 	}
 }
 
-// setFrom sets a flag to a value from a configuration file in dir, against which relative paths are resolved.
+// setFrom sets a flag to a value from a configuration file. It resolves relative paths against dir, the file's directory.
 func setFrom(f *pflag.Flag, dir, value string) error {
 	if err := checkPaths(f, dir, value); err != nil {
 		return err
@@ -59,7 +59,7 @@ func mapPaths(f *pflag.Flag, value string, replace func(path string) string) str
 		return replace(value)
 	}
 
-	if f.Name == "zone" { // URLs and directories
+	if f.Name == "zone" { // --zone lists both URLs and directories
 		sources := strings.Split(value, ",")
 		for i, source := range sources {
 			if !strings.Contains(source, "://") {

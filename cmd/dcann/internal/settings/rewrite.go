@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// ReplaceSetting takes a settings file's content, and returns it with the named setting replaced by lines. It keeps all other
-// lines, comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. path is used only in
-// errors.
+// ReplaceSetting takes a settings file's content, and returns it with the named setting replaced by the given lines. It keeps all
+// other lines, comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. The path is used only
+// in errors.
 func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
 	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
 	if err != nil {

@@ -19,7 +19,7 @@ type Settings struct {
 	Session *program.Session
 	Flags   *pflag.FlagSet
 	Args    []string // positional command-line arguments
-	Role    Reader   // a Role or a Standalone
+	Role    Reader   // a Role or a StandaloneServer
 
 	// Service holds the data directory and the public address. Role.Check may clear Service.HTTP, so that the server does not
 	// listen.
@@ -101,14 +101,14 @@ func (s *Settings) variable(name string) string {
 	return program.EnvName(s.kind.Name + "-" + name)
 }
 
-// IsClientSetting reports whether client commands also read a setting. Used as Kind.HasShortEnvName, it gives only those settings
-// a short environment variable.
+// IsClientSetting reports whether client commands also read a setting. A Kind can use it as HasShortEnvName, so that only those
+// settings get a short environment variable.
 func IsClientSetting(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlags(), name)
 }
 
-// ShareFlags adds the named server flags to c, a subcommand of the server's command. After Configure, the result holds the values
-// that the server would have with the same environment and file.
+// ShareFlags adds the named server flags to c, a subcommand of the server's command. After Configure, the returned Settings hold
+// the values that the server would have with the same environment and file.
 func (k Kind) ShareFlags(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range names {
@@ -143,7 +143,7 @@ func (s *Settings) Require(names ...string) error {
 func (s *Settings) read() (err error) {
 	k := s.kind
 	if format := s.Flags.Lookup("log-format"); k.LogFormatFromOutput && !format.Changed && s.Session.Output == "json" {
-		_ = format.Value.Set("json") // the environment and the file still win
+		_ = format.Value.Set("json") // only a default: the environment and the file override it
 	}
 	if err := s.Configure(); err != nil {
 		return err

@@ -16,8 +16,8 @@ type Setting struct {
 	From  string `json:"from"` // "file", "default", or the name of a variable
 }
 
-// inForce lists the non-empty settings and their sources, after Configure has run. env and values are the environment and the
-// file contents that Configure read.
+// inForce lists the non-empty settings and their sources, after Configure has run. Pass the same environment and file values that
+// Configure read.
 func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []Setting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {
@@ -48,7 +48,7 @@ func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]file
 	return all
 }
 
-// shownValue returns a setting's value with secrets redacted. For a Tree, it shows only the names.
+// shownValue returns a setting's value with secrets redacted. For a YAMLMapping, it shows only the names.
 func shownValue(f *pflag.Flag) string {
 	var items []string
 	switch value := f.Value.(type) {
@@ -69,8 +69,8 @@ func shownValue(f *pflag.Flag) string {
 
 const hidden = "(hidden)"
 
-// withoutSecrets redacts the credentials and the query of a URL with any scheme, and the whole of a connection string that
-// contains a password.
+// withoutSecrets redacts the credentials and the query of a URL, whatever its scheme. If the value is a connection string with a
+// password, all of it is redacted.
 func withoutSecrets(value string) string {
 	scheme, rest, isURL := strings.Cut(value, "://")
 	if !isURL || strings.Contains(scheme, "=") {

@@ -22,8 +22,8 @@ type Unit struct {
 	Watchdog  time.Duration
 	Grace     time.Duration // shutdown-delay plus shutdown-grace
 	Waits     bool          // startup completes only once other servers respond
-	Founds    bool          // records, outside its data directory, that its registry was bootstrapped
-	Remembers bool          // keeps a marker file, outside its data directory, to show that it has run
+	Founds    bool          // the server records, outside its data directory, that its registry was bootstrapped
+	Remembers bool          // the server keeps a marker file, outside its data directory, to show that it has run
 	Secrets   string        // an EnvironmentFile, or ""
 }
 
@@ -58,7 +58,7 @@ func (u Unit) write(w io.Writer, program string) error {
 // Unix sockets.
 //
 // time-sync.target has no effect unless a service that waits for clock synchronisation is enabled (systemd.special(7)). The unit
-// does not pull in such a service, because that would keep the server from starting on a machine with a different time client.
+// does not pull in such a service. On a machine with a different time client, that service would keep the server from starting.
 var unitFile = template.Must(template.New("unit").Parse(`# {{.Unit.Name}}.service: {{.Unit.Description}}. Before its first start:
 #   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
 {{range .Setup}}#   {{.}}

@@ -27,7 +27,7 @@ func (*YAMLMapping) String() string { return "" }
 
 func (*YAMLMapping) Type() string { return "YAML" }
 
-// YAMLEntry is one name and its value in a Tree.
+// YAMLEntry is one name and its value in a YAMLMapping.
 type YAMLEntry struct {
 	YAMLMapping
 	Name string
@@ -79,7 +79,7 @@ func (e YAMLEntry) Values() (values []string, _ error) {
 	return nil, fmt.Errorf("%.40s: expected a value or a list of values (line %d)", e.Name, e.Line)
 }
 
-// Apply sets the flags that have no value yet from the mapping. Hidden flags are treated as unknown settings.
+// Apply uses the mapping to set each flag that has no value yet. Hidden flags are treated as unknown settings.
 func (t *YAMLMapping) Apply(flags *pflag.FlagSet) error {
 	entries, err := t.Entries()
 	for _, e := range entries {

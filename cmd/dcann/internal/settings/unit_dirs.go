@@ -81,7 +81,7 @@ func InputPaths(flags *pflag.FlagSet) (paths []string) {
 	return paths
 }
 
-// setUp returns the instruction for creating dir. Among existing directories, only the data directory gets a new owner.
+// setUp returns the instruction for creating dir. An existing directory keeps its owner, unless it is the data directory.
 func (n HostRequirements) setUp(dir string) string {
 	word := text.ShellQuote(dir)
 	switch {

@@ -11,7 +11,7 @@ func TestSystemdUnitOwnsOnlyServerDirectories(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		needs      HostRequirements
-		has, lacks string // patterns that the unit must match, and must not
+		has, lacks string // patterns that the unit must match, and must not match
 	}{
 		"the data": {
 			needs: HostRequirements{Data: "/srv/100% it's"},

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// The surviving node is at Raft index 50, term 7, and was restored once. Each file name maps to the advice in the expected error,
-// or to "" if the recovery may proceed.
+// The surviving node is at Raft index 50, term 7, and was restored once. Each case maps a backup's file name to the advice that
+// the error must give, or to "" if the recovery may proceed.
 func TestRecoverRefusesIfBackupsHaveLaterWrites(t *testing.T) {
 	survivor := node.Survivor{Country: "xa", Index: 50, Term: 7,
 		Timelines: state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}

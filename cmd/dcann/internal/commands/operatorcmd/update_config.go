@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// updateConfigHint returns advice on updating the configuration files after the voters change. file is the queried node's
-// configuration file.
+// updateConfigHint returns advice on updating the configuration files after the voters change. Its argument is the configuration
+// file of the node that the command called.
 func updateConfigHint(file string) string {
 	if onReadOnlyMount(file) {
 		return "list all voters at the source of these read-only settings: " + updateAtSource("NAME=HOST:PORT,…")
@@ -42,7 +42,7 @@ func onReadOnlyMount(path string) bool {
 	return syscall.Statfs(path, &mount) == nil && mount.Flags&readOnly != 0
 }
 
-// updateConfig holds the flags of dcann cluster update-config.
+// updateConfig holds the flags of "dcann cluster update-config".
 type updateConfig struct {
 	node   nodeFlags
 	voters []string
@@ -123,7 +123,8 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 	})
 }
 
-// findVoters returns the voters given with --node, or else queries the leader for them. With --node, the cluster result is zero.
+// findVoters returns the voters given with --node, or else queries the leader for them. With --node, the returned cluster is the
+// zero value.
 func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters []peerrpc.Peer,
 	cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxContactAge limits how long ago the leader may have heard from a member. After that, the member's reported version is not
-// trusted, because a member that is down may come back with another release.
+// maxContactAge is how recently the leader must have heard from a member for its reported version to be trusted. A member that is
+// down may come back with another release.
 const maxContactAge = 3 * time.Second
 
 // contactTimeout is how long the command waits for the leader to hear from all members.
@@ -82,9 +82,9 @@ func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint3
 	return seen, next, limit, err
 }
 
-// clusterVersionFor returns the highest cluster version that all members support, but never less than the current one. limit
-// explains what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the leader has not heard
-// from a member recently.
+// clusterVersionFor returns the highest cluster version that all members support, but never less than the current one. The limit
+// result explains what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the leader has not
+// heard from a member recently.
 func clusterVersionFor(o wire.Overview) (next uint32, limit string, err error) {
 	if o.Leader == "" || len(o.Nodes) == 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+

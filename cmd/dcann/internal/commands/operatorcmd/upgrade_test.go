@@ -22,7 +22,7 @@ func TestUpgradePicksHighestVersionAllMembersSupport(t *testing.T) {
 	for name, test := range map[string]struct {
 		overview wire.Overview
 		want     uint32
-		wantText string // a substring of limit or of the error
+		wantText string // a substring of the "limit" result or of the error
 		fails    bool
 	}{
 		"all members upgraded": {

@@ -57,7 +57,7 @@ func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
 	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.Count(count, 0) })
 }
 
-// check fills in the look-alikes and the domain checks of entries.
+// check looks for look-alikes of each entry, checks its domain, and stores the results in the entry.
 func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) error {
 	all, err := x.list(ctx)
 	if err != nil {
@@ -172,7 +172,8 @@ func readUpdate(args []string) (update *registry.Operation, found bool, err erro
 // maxUpdateFile limits the size of a signed update file, in bytes. It leaves ample room for any encoding and layout.
 const maxUpdateFile = 1 << 20
 
-// readUpdateFile reads a signed update from path. found is false if path is anything else, such as a list of identifiers.
+// readUpdateFile reads a signed update from path. It reports found=false if the file holds anything else, such as a list of
+// identifiers.
 func readUpdateFile(path string) (update *registry.Operation, found bool, _ error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
 		return nil, false, nil
@@ -236,7 +237,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
 		return err
 	}
-	// Sign for the head that the operator was shown, so that a record change during the prompt is not accredited.
+	// Sign the approval for the head that the operator saw. A change to the record during the prompt is then not accredited.
 	o.epoch = decision.Epoch
 	return o.send(ctx, key, e.ID, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
 		return o.sign(at, e.ID, e.Head)
@@ -260,7 +261,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	}
 	switch err := e.Check.Err(); {
 	case err == nil:
-	case asked.IsUnpublishedUpdate() && asked.IsDomainUnchanged(): // the operator has accepted this domain before, so it is only a warning
+	case asked.IsUnpublishedUpdate() && asked.IsDomainUnchanged(): // only warn, because the operator has accepted this domain before
 	case asked.IsUnpublishedUpdate():
 		return d, fmt.Errorf("%w. Nothing is signed. The domain must confirm the organisation before you can approve its update", err)
 	default:

@@ -1,7 +1,7 @@
 package orgcmd
 
-// This file determines which version (head) of a record a reviewer saw. It reads that from a row printed by "dcann org queue",
-// which a spreadsheet may have altered.
+// This file determines which version (head) of a record a reviewer saw. The source is a row printed by "dcann org queue", which a
+// spreadsheet may have altered.
 
 import (
 	"regexp"
@@ -18,7 +18,7 @@ import (
 var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-z0-9]*)`)
 
 // reviewedHeads returns the operation IDs in row that identify the reviewed version of the record. Each must equal the current
-// head. lost reports that the row should contain an ID but does not.
+// head. The lost result is true if the row should contain an ID but does not.
 //
 // If there is no head column, it returns every operation ID in the row. Requiring only one to match would be unsafe: an applicant
 // could sign a change in advance, and put its ID in the contact cell, which the applicant controls.
@@ -42,8 +42,8 @@ func opIDsIn(text string) (ids []string) {
 	return ids
 }
 
-// headColumn returns the index of the queue's "head" column, or -1. It accepts another spelling of the heading only if the cell
-// contains an operation ID or the row comes from the queue, because an operator's own "Head" column may name a person.
+// headColumn returns the index of the queue's "head" column, or -1. An operator's own "Head" column may name a person. So another
+// spelling of the heading counts only if the cell contains an operation ID, or if the row comes from the queue.
 func headColumn(columns []string, row table.Row) int {
 	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 		return i
@@ -61,7 +61,7 @@ func headColumn(columns []string, row table.Row) int {
 	return -1
 }
 
-// isFromQueue reports whether a row was exported by dcann org queue, judging by the "waits" and "domain_check" headings or
+// isFromQueue reports whether a row was exported by "dcann org queue", judging by the "waits" and "domain_check" headings or
 // values.
 func isFromQueue(columns []string, row table.Row) bool {
 	has := func(cells []string, words ...string) bool {

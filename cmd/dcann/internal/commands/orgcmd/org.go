@@ -34,7 +34,7 @@ verifies its identity and accredits it, with dcann org accredit or dcann org des
 	return group
 }
 
-// orgFlags are the flags that describe an organisation. apply copies those that were set into a record, except for the keys.
+// orgFlags are the flags that describe an organisation. The apply method copies the given flags, except for keys, into a record.
 type orgFlags struct {
 	flags                            *pflag.FlagSet
 	name, lei, jurisdiction, domain  string

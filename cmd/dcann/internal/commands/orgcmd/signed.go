@@ -36,7 +36,7 @@ node in a large country.`,
 	}
 }
 
-// signedStatus is one result of dcann org signed-by.
+// signedStatus is one result of "dcann org signed-by".
 type signedStatus struct {
 	Time         wire.Time          `json:"time"`
 	Organisation registry.ID        `json:"organisation"`
@@ -87,9 +87,9 @@ type statusSearch struct {
 	inPolicy bool // a policy has listed the key
 }
 
-// foundKey reports whether the log shows that the key is an accreditation key. A status signed by the key is enough evidence. An
-// upgraded registry's log lacks the policies that ended before the log began, but includes the statuses signed under those
-// policies.
+// foundKey reports whether the log shows that the key is an accreditation key. A status signed by the key is enough evidence,
+// because a policy that listed the key may be missing. An upgraded registry's log omits the policies that ended before the log
+// began, but includes the statuses signed under them.
 func (q *statusSearch) foundKey() bool { return q.inPolicy || len(q.found) > 0 }
 
 func (q *statusSearch) add(e wire.Event) (err error) {

@@ -150,7 +150,7 @@ func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registr
 	return s.ShowIdentifier(result, "status statement", string(result.Op))
 }
 
-// signAtHead prints the organisation's current details, and signs the status in o for that version of its record.
+// signAtHead prints the organisation's current details, and signs the requested status for that version of its record.
 func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statusOptions) (wallet.Letter, error) {
 	s := o.session
 	history, _, err := at.Replay(ctx, id)
@@ -204,8 +204,8 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	return o.sign(at, id, history.Lineage().Head)
 }
 
-// warnOfLoss warns if the status cuts off the organisation's customers or ends its grants, and reports whether it does. epoch is
-// the organisation's current epoch in the registry.
+// warnOfLoss warns if the status cuts off the organisation's customers or ends its grants, and reports whether it warned. Its
+// argument is the organisation's current epoch in the registry.
 func (o *statusOptions) warnOfLoss(epoch uint64) bool {
 	endsGrants := epoch > 0 && o.epoch > epoch
 	if endsGrants {

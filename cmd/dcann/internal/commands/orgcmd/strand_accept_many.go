@@ -169,8 +169,8 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		return ref.Text != ""
 	}
 
-	// A list may have both a digest and a disclosure column. To check paths, prefer disclosures: a digest does not reveal a
-	// private strand's path.
+	// A list may have both a digest column and a disclosure column. When paths are checked, prefer disclosures, because a digest
+	// does not reveal a private strand's path.
 	wanted := []table.Column{digests, disclosures}
 	if s.opts.hasPathColumn {
 		slices.Reverse(wanted)

@@ -26,8 +26,8 @@ var errNoProvider = errtag.Usagef("the strand is given by its digest, which does
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult, error) {
 	done, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
-		// The strand may have changed since the last seal, or a duplicate row may have been submitted first. Retry without the
-		// published data.
+		// The strand may have changed since the last seal, or a duplicate row may have been submitted first. Retry with the
+		// current record instead of the published one.
 		done, err = s.sendWithRetry(ctx, it, false)
 	}
 
@@ -47,8 +47,8 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult
 	return lists.FailedResult(it.Text, err), nil
 }
 
-// strandLimit returns the quota error in err if it reports the per-strand limit. Only that error includes the passport's head.
-// For the per-address rate limit and all other errors, strandLimit returns nil.
+// strandLimit returns the quota error in err if it reports the per-strand limit, which it recognises by the passport's head in
+// the error. It returns nil for the per-address rate limit and all other errors.
 func strandLimit(err error) error {
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
 		return e
@@ -107,8 +107,8 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 
 func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
 
-// inForce reports whether the last statement, which may be nil, matches content and was signed with the command's key, and
-// whether the provider still uses that key. If in doubt it returns false, so that the registry decides.
+// inForce reports whether the last statement, which may be nil, is still in force. It must match content, and be signed with the
+// command's key, which the provider must still use. If in doubt, inForce returns false, so that the registry decides.
 func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
 	if last == nil || last.Accepted != *content.Accepted {
 		return false

@@ -16,8 +16,9 @@ import (
 // publishedStrands looks up strands in their passports' bundles, which a busy node serves much faster than histories. It is safe
 // for concurrent use.
 //
-// The bundles need not be verified. A digest is computed from its disclosure, and an acceptance takes effect only if the holder
-// has signed that digest. A registry that serves an outdated statement could just as well drop a new one.
+// The bundles need not be verified. A forged strand is harmless: its digest is computed from its disclosure, and an acceptance
+// takes effect only if the holder has signed that digest. Serving an outdated statement gains a registry nothing, since it could
+// just as well drop a new one.
 type publishedStrands struct {
 	session      *program.Session
 	publications sync.Map // *publication, by registry
@@ -32,7 +33,8 @@ type publishedStrand struct {
 // errNotPublished means that, as of the last seal, the passport is not active or lacks the strand.
 var errNotPublished = errors.New("the strand is not published")
 
-// find returns a public strand, or a private one whose disclosure is in ref. It follows a passport that has moved.
+// find returns the strand that ref identifies. A private strand is found only if ref holds its disclosure. If the passport has
+// moved, find follows it.
 func (p *publishedStrands) find(ctx context.Context, c *client.Client, id registry.ID, ref strandRef) (publishedStrand, error) {
 	if err := p.await(ctx, c); err != nil {
 		return publishedStrand{}, err
@@ -115,7 +117,7 @@ func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
 	}
 	defer close(wait.done)
 
-	limited, cancel := context.WithTimeout(ctx, 2*wire.MaxWait) // --retry must not wait for a log that does not exist
+	limited, cancel := context.WithTimeout(ctx, 2*wire.MaxWait) // stops --retry from waiting for a log that does not exist
 	defer cancel()
 	const sealed = true
 	_, wait.err = c.SubjectBundle(limited, merkle.ZoneKey(), sealed)

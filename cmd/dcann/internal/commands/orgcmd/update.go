@@ -93,7 +93,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	var remedies []string
 	var endsAccreditation bool
 	var domain string  // the new domain, if it changes
-	var probed string  // last URL probed; edit reruns if the record changes
+	var probed string  // the last URL probed, since the edit runs again if the record changes
 	var notes []string // printed only after the registry accepts the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
 		if keys != nil {

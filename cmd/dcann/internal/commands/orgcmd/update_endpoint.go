@@ -27,7 +27,7 @@ const probeTimeout = 3 * time.Second
 var reservedDomains = []string{"example", "invalid", "test", "example.com", "example.net", "example.org"}
 
 // endpointToProbe returns the URL of a provider's first endpoint if the update changes it and it could be a gate. Otherwise it
-// returns "". was may be nil.
+// returns "". The previous record may be nil.
 func endpointToProbe(was, next *registry.Record) string {
 	if !next.HasRole(registry.RoleProvider) || len(next.Endpoints) == 0 {
 		return ""
@@ -51,7 +51,7 @@ func endpointToProbe(was, next *registry.Record) string {
 }
 
 // warnIfUnreachable warns if nothing responds at endpoint, so that the update needs confirmation. It does not refuse the update,
-// because this machine may be unable to reach a gate that customers reach.
+// because customers may be able to reach a gate that this machine cannot.
 func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) error {
 	s := o.Session
 	err := probe(ctx, s, endpoint)
@@ -79,7 +79,7 @@ func probe(ctx context.Context, s *program.Session, endpoint string) error {
 		return err
 	}
 
-	// --ca replaces the system CAs in order to reach the registry, but a gate usually has a public certificate, so try both.
+	// --ca replaces the system CAs, for the registry's sake. A gate usually has a public certificate, so try both sets of CAs.
 	err = probeWith(ctx, config, endpoint)
 	if s.CA != "" && cause.Of(err) == cause.CertificateUntrusted {
 		return probeWith(ctx, new(tls.Config), endpoint)

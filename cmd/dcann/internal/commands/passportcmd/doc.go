@@ -1,2 +1,2 @@
-// Package passportcmd implements dcann passport, strand, sign and submit.
+// Package passportcmd implements "dcann passport", "dcann strand", "dcann sign" and "dcann submit".
 package passportcmd

@@ -130,7 +130,7 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 	})
 }
 
-// sayWhatBecomesFinal lists the changes that the signer could still undo, because the next operation makes them final.
+// sayWhatBecomesFinal lists the changes that the signer could still undo, but that the next operation will make final.
 func sayWhatBecomesFinal(change *signing.Change, at signing.Context) {
 	able, _ := undoable(change, at) // a bad key is reported later, when signing
 	for _, op := range able {

@@ -119,7 +119,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if walletdir.RetiresKey(u.Draft.Content) { // cannot be sent before its timestamp, so date it earlier
+	if walletdir.RetiresKey(u.Draft.Content) { // such an operation cannot be sent before its timestamp, so date it earlier
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
 	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // detects a wrong key before the prompt
@@ -145,7 +145,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	return writeSigned(s, op, u, opts.out)
 }
 
-// writeSigned writes an operation to the file out, or to standard output, and says when to send it.
+// writeSigned writes an operation to the --out file or to standard output, and says when to send it.
 func writeSigned(s *program.Session, op *registry.Operation, u walletdir.UnsignedChange, out string) error {
 	from, until := operationSendingTime(op, u.Policy)
 	v := struct {

@@ -12,8 +12,8 @@ import (
 // maxOperationFile limits the size of a signed operation file, in bytes. It leaves ample room for any encoding and layout.
 const maxOperationFile = 1 << 20
 
-// checkSubmittedSize rejects a large file unless its beginning looks like a decisions file. Only a decisions file can be large:
-// "dcann sign" writes one of any size up to that command's own limit.
+// checkSubmittedSize rejects a large file unless it begins like a decisions file. A decisions file may be as large as "dcann
+// sign" can write.
 func checkSubmittedSize(path string) error {
 	if info, err := os.Stat(path); err != nil || info.Size() <= maxOperationFile {
 		return nil // the caller's read reports any error

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Each file ends in zero bytes, so the check would fail if it read the whole file as text.
+// Each file ends in NUL bytes, so the check would fail if it read the whole file as text.
 func TestSubmitRejectsLargeFilesExceptDecisionsFiles(t *testing.T) {
 	for beginning, wantTaken := range map[string]bool{
 		`{"v":1,"type":"dcann-decisions","policy":{},"decisions":[`: true,

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ConnectToDestinationRegistry returns a client for the registry to which a passport moves. It connects to url if that is set, and otherwise
-// follows the source registry's referral. It fails unless the destination accepts incoming passports.
+// ConnectToDestinationRegistry returns a client for the registry to which a passport moves. It connects to url if that is set,
+// and otherwise follows the source registry's referral. It fails unless the destination accepts incoming passports.
 func ConnectToDestinationRegistry(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	destination, err := findDestination(ctx, s, source, to, url)

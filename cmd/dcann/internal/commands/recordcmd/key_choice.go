@@ -32,8 +32,7 @@ func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
 
 func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
-// Edit applies --rotation and --remove to r, and then adds the given keys. r is the next version of the record whose past is in
-// history.
+// Edit applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
 func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().RotationKeys(c.Rotation)
 	if err != nil {
@@ -45,8 +44,9 @@ func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *regist
 	return program.ConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
 }
 
-// EditRecoveryDraft calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation, it
-// fails until the user has chosen whether to keep that key and the listed keys.
+// EditRecoveryDraft calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation,
+// the user must choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the flags make no
+// choice.
 func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
@@ -65,8 +65,8 @@ func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Repl
 	return c.RejectCompromisedKeys(s, d.Record, signers, listed)
 }
 
-// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. A key is possibly compromised if
-// it is a rotation key in signers, or if it is in the parameter listed and can still sign in r.
+// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. The suspect keys are
+// the rotation keys among signers, and any of the listed keys that can still sign in r.
 func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
 	if c.Keep {
 		PrintRemainingKeys(s, listed, r)

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// NodeKind describes the server that dcann serve runs.
+// NodeKind describes the server that "dcann serve" runs.
 var NodeKind = settings.Kind{Name: "node", CommandName: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
 	NewStandalone: func() settings.StandaloneServer { return new(nodeRole) }}
 

@@ -1,2 +1,2 @@
-// Package verifycmd implements dcann resolve, prove, verify, trust, watch and health.
+// Package verifycmd implements the commands "resolve", "prove", "verify", "trust", "watch" and "health".
 package verifycmd

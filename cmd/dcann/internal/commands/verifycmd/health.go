@@ -77,7 +77,7 @@ func runHealth(ctx context.Context, s *program.Session, args []string) error {
 }
 
 // showHealthOfOne prints the server's response text unchanged, because scripts match it. The role, version and lag go to standard
-// error, and only in a terminal: cron would mail them after each run.
+// error. They are printed only in a terminal, since cron would mail them after each run.
 func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Client, server *url.URL) error {
 	plain, err := awaitHealth(ctx, s, client, *server)
 	if err != nil {
@@ -127,7 +127,7 @@ func parseServers(list string) (servers []*url.URL, _ error) {
 
 var errNoServer = errtag.Usagef("expected the URL of a server, such as http://127.0.0.1:7400, or several with commas between")
 
-// serverHealth is a row of dcann health.
+// serverHealth is one row in the output of "dcann health".
 type serverHealth struct {
 	URL      string   `json:"url"`
 	Ready    bool     `json:"ready"`

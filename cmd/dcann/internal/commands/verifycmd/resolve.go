@@ -33,8 +33,8 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	s.Zone.Add(f)
 }
 
-// prover creates the Prover by calling open, which wraps proving.New or proving.NewForList. It returns cli.ErrNoTrustFile if
-// responses are not to be verified.
+// prover calls open to create the Prover. The open function wraps proving.New or proving.NewForList. If responses should not be
+// verified, prover returns cli.ErrNoTrustFile.
 func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, error)) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {

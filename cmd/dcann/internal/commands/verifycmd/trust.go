@@ -72,7 +72,7 @@ fails if a restored node has not started its new log.`,
 type logDescription struct {
 	keys       []string
 	witnesses  string // witness and quorum lines in trust file format; may be empty
-	checkpoint string // the node's latest, with cosignatures; empty unless a leader confirmed it
+	checkpoint string // the node's latest checkpoint, with cosignatures; set only if a leader confirmed it
 }
 
 func runTrust(ctx context.Context, opts *trustOptions) error {
@@ -204,7 +204,7 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 }
 
 // currentLog returns the log that the registry currently signs. A restored node reports the old log's key until its first leader
-// starts the new log. c makes linearizable reads, which wait for that leader.
+// starts the new log. The client must make linearizable reads, which wait for that leader.
 func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logDescription, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {
@@ -241,9 +241,9 @@ func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logD
 	return logDescription{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
 }
 
-// unconfirmedLog returns the newest log that the nodes report, for use when no leader can confirm the log. It requires that no
-// node reports a pending restore, and that at least one states that there is none. It queries all nodes, because a node from
-// before a restore may still be running.
+// unconfirmedLog returns the newest log that the nodes report, for use when no leader can confirm the log. At least one node must
+// report that no restore is pending, and no node may report the opposite. It queries all nodes, because a node from before a
+// restore may still be running.
 func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (logDescription, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// firstTrust returns a new trust file for one log with the given keys. witnesses holds the witness and quorum lines that a node
-// reported, and may be empty.
+// firstTrust returns a new trust file for one log with the given keys. The witnesses argument holds the witness and quorum lines
+// that a node reported, and may be empty.
 func firstTrust(keys []string, witnesses string) (string, error) {
 	logs, err := logLines(keys, "")
 	if err != nil {
@@ -25,8 +25,8 @@ func firstTrust(keys []string, witnesses string) (string, error) {
 	return logs + stated.QuorumLines(), nil
 }
 
-// replaceLogs replaces one country's log lines in old, a valid trust file, with lines for keys, which all belong to one log. The
-// new lines keep the URL of the first replaced line.
+// replaceLogs replaces one country's log lines in a valid trust file. It writes a new line for each key, and all keys must belong
+// to one log. The new lines keep the URL of the first replaced line.
 func replaceLogs(old string, keys []string) (string, error) {
 	country := countryOfKey(keys[0])
 	var text strings.Builder
@@ -55,7 +55,7 @@ func replaceLogs(old string, keys []string) (string, error) {
 	return text.String(), err
 }
 
-// replaceQuorum replaces the quorum line in old with the given lines. old must be a valid trust file without witnesses.
+// replaceQuorum replaces the quorum line of a trust file with the given lines. The file must be valid and have no witnesses.
 func replaceQuorum(old, lines string) (string, error) {
 	var text strings.Builder
 	for line := range strings.Lines(old) {

@@ -30,9 +30,10 @@ const (
 )
 
 // fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the voters'.
-// The result is file itself or, if file has no witnesses, file with the registry's witnesses added. So a node can only strengthen
-// a file. The exception is a file with several countries and no witnesses: it stays weaker, because one country's quorum would
-// reject the others' proofs. notice is a message for the user, or empty.
+// It also returns a notice for the user, which may be empty.
+//
+// A node can only strengthen a file: fitQuorum adds the registry's witnesses to a file that has none, and changes no other file.
+// A file with several countries gets no witnesses and stays weaker, because one country's quorum would reject the others' proofs.
 func fitQuorum(file string, log logDescription) (fitted, notice string, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
@@ -94,8 +95,8 @@ type quorums struct {
 }
 
 // ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It combines
-// the witnesses chosen so far with each subset of rest. The two files may name a witness differently, so ownSigned holds the
-// chosen witnesses under the operator's names, and statedSigned holds them under the registry's.
+// the witnesses chosen so far with each subset of the remaining ones. The two files may name a witness differently, so ownSigned
+// holds the chosen witnesses under the operator's names, and statedSigned holds them under the registry's.
 func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
 	if q.stated.IsQuorum(statedSigned) {
 		return false

@@ -108,7 +108,7 @@ func joinFailures(failures []error) error {
 	return errors.Join(failures...)
 }
 
-// verifying holds the state of one run of dcann verify, and collects each argument's result.
+// verifying holds the state of one run of "dcann verify", and collects each argument's result.
 type verifying struct {
 	session *program.Session
 	atSeal  bool
@@ -196,7 +196,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 		now = sealed
 	}
 	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
-	if err != nil { // retry without the newer bundles: a bundle may lack what happened after its seal
+	if err != nil { // a bundle may lack events after its seal, so retry without the newer bundles
 		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
@@ -237,7 +237,7 @@ func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	if a.Origin == b.Origin && a.Size >= b.Size { // if b were longer, this check would need its tiles
+	if a.Origin == b.Origin && a.Size >= b.Size { // with a larger log in b, this check would need that log's tiles
 		return b.Extends(a.Checkpoint, nil)
 	}
 	if id := a.wholeHistoryID(); id != "" && id == b.wholeHistoryID() {
@@ -272,7 +272,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	switch {
 	case notGrant == nil:
 		return nil, g, nil
-	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // a malformed bundle also contains JWTs
+	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // checked first, since a malformed bundle also contains JWTs
 		return nil, nil, notBundle
 	case signed != "":
 		return nil, nil, fmt.Errorf("it is a signed JWT, but not a valid grant: %w", notGrant)

@@ -188,8 +188,8 @@ func printEvent(s *program.Session, e watch.Event) error {
 	}{e, e.ID})
 }
 
-// readList reads the identifiers to watch, and warns about rows without one. An empty cell is not counted as malformed, because a
-// customer export has one for each customer without a passport.
+// readList reads the identifiers to watch, and warns about rows without an identifier. An empty cell does not count as malformed,
+// because a customer export leaves the cell empty for each customer without a passport.
 func (opts *watchOptions) readList() (watch.List, error) {
 	s := opts.session
 	list := watch.List{Version: watch.FilesVersion(opts.namedLists())}

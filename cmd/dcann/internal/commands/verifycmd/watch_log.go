@@ -49,7 +49,7 @@ func watchLog(ctx context.Context, opts *watchOptions) error {
 	}
 	err = reader.Read(ctx, out.event)
 	if ctx.Err() != nil {
-		return nil // interrupted: the usual end of dcann watch
+		return nil // an interrupt is the usual end of "dcann watch"
 	}
 	return err
 }
@@ -57,7 +57,7 @@ func watchLog(ctx context.Context, opts *watchOptions) error {
 // logOutput prints a registry's changes, and retracts any that a restore has lost.
 type logOutput struct {
 	session *program.Session
-	printed uint64 // first log position not printed by this run or the one that it resumes
+	printed uint64 // the position after the last change printed, by this run or the one it resumes
 }
 
 // parted tells the user to discard any changes printed after the given cursor, because the registry's log has lost them.
@@ -71,7 +71,7 @@ func (o *logOutput) parted(last wire.Cursor, why error) {
 	s.Say("discard the changes printed after log position %s: the registry has lost them, "+
 		"and the changes printed next replace them (%v)", last, why)
 	if s.Output == "json" {
-		_ = program.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next
+		_ = program.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // a later write would fail too, and report the error
 	}
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A watch of one record skips seals and other records' changes, so the loss of only such entries needs no retraction.
+// A watch of one record skips seals and other records' changes. If a restore loses only such entries, there is nothing to
+// retract.
 func TestWatchRetractsLostChangesOnlyIfPrinted(t *testing.T) {
 	for kept, want := range map[uint64]bool{3: true, 4: false, 5: false} {
 		var stdout strings.Builder

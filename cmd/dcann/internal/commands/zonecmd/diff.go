@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/federation/board"
 )
 
-// showProposal prints how p differs from the base zone, and who must still sign. base is nil for the first proposal. path is the
-// proposal's file.
+// showProposal prints how the proposal in the given file differs from the base zone, and who must still sign. The first proposal
+// has a nil base.
 func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, path string) error {
 	changes := append(p.Changes(base), p.Warnings(base)...)
 	missing := p.MissingSignatures(base)

@@ -59,7 +59,7 @@ The command fails if a restored node has not started its new log.`,
 	return c
 }
 
-// entryOptions are the flags of dcann zone entry.
+// entryOptions are the flags of "dcann zone entry".
 type entryOptions struct {
 	entry                    board.CountryRequest
 	keys                     keyFlags

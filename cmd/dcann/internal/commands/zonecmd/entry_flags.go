@@ -26,7 +26,7 @@ func (k *keyFlags) add(f *pflag.FlagSet) {
 		"end this accreditation or checkpoint `key`: a key file, a Multikey, or a log's key as in a trust file")
 }
 
-// apply adds and drops keys according to the flags. entry must already list the keys in use.
+// apply adds and drops keys according to the flags. The entry must already list the keys in use.
 func (k *keyFlags) apply(s *program.Session, entry *board.CountryRequest) error {
 	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
 	for _, arg := range k.accreditation {
@@ -85,8 +85,8 @@ func dropKey(s *program.Session, entry *board.CountryRequest, arg, origin string
 	return nil
 }
 
-// readKey reads a public key. logKey is the same key as a verifier key for the log named origin, or empty if the key cannot sign
-// a log.
+// readKey reads a public key. It also returns the key in verifier format for the log with the given origin, or "" if the key
+// cannot sign a log.
 func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey string, _ error) {
 	key, _, err := s.Keyring().PublicKey(arg)
 	if err != nil {
@@ -100,7 +100,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 	return key, logKey, nil
 }
 
-// lists reports whether entry lists key as an accreditation key or a checkpoint key.
+// lists reports whether the entry has the given key as an accreditation key or a checkpoint key.
 func lists(entry *board.CountryRequest, key string) bool {
 	return slices.Contains(entry.Accreditation, jws.Multikey(key)) ||
 		slices.ContainsFunc(entry.Logs, func(l federation.Log) bool { return l.Key == key })

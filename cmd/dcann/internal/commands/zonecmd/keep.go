@@ -19,11 +19,11 @@ import (
 	"github.com/dcann/dcann/internal/server"
 )
 
-// KeeperKind describes the server that dcann zone keep runs.
+// KeeperKind describes the server that "dcann zone keep" runs.
 var KeeperKind = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", CommandName: "zone keep", FewConnections: true,
 	IdentifyingSettings: []string{"dir"}, HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, New: func() settings.Role { return new(keeperRole) }}
 
-// keeperRole implements settings.Role for dcann zone keep.
+// keeperRole implements settings.Role for "dcann zone keep".
 type keeperRole struct {
 	dir, keyName string
 	once         bool

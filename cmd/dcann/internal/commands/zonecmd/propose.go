@@ -241,7 +241,8 @@ func (c *changes) readEntry(path string) (entry board.CountryRequest, _ error) {
 	return entry, nil
 }
 
-// merge applies entry, read from path, to the country's published entry in base, and returns the result.
+// merge applies a requested entry to the country's published entry in the base zone, and returns the result. The request was read
+// from path.
 func (c *changes) merge(path string, entry board.CountryRequest, base *federation.Zone) (federation.Country, error) {
 	if base == nil {
 		return entry.Country, nil

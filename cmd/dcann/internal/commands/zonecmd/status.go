@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// status is the output of dcann zone status and dcann zone verify.
+// status is the output of "dcann zone status" and "dcann zone verify".
 type status struct {
 	Roles     [4]federation.Role           `json:"roles"`
 	Warnings  []string                     `json:"warnings"`
@@ -39,7 +39,7 @@ type status struct {
 type finding struct {
 	Kind     resolver.Kind `json:"kind,omitzero"` // empty if all is well
 	Detail   string        `json:"detail"`
-	Evidence string        `json:"evidence,omitzero"` // path of a file for dcann evidence
+	Evidence string        `json:"evidence,omitzero"` // path of a file for "dcann evidence"
 
 	NodeWarnings []string `json:"nodeWarnings,omitempty"` // from /readyz, fetched after a failure; unverified
 }

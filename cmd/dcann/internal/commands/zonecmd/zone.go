@@ -1,4 +1,4 @@
-// Package zonecmd implements dcann zone: the commands with which the board signs the root zone, and others inspect it.
+// Package zonecmd implements "dcann zone": the commands with which the board signs the root zone, and others inspect it.
 package zonecmd
 
 import (

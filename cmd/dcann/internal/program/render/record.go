@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// shownRecord holds the fields of a signed record that are displayed. It is not verified. A wallet builds on the verified history
-// instead (client.Replay).
+// shownRecord holds the displayed fields of a signed record. They are not verified, so a wallet builds its changes on the
+// verified history instead (client.Replay).
 type shownRecord struct {
 	Rotation []jws.Multikey `json:"rotation"`
 	Keys     []registry.Key `json:"keys"`
@@ -61,7 +61,8 @@ func ShowRecord(ctx context.Context, s *program.Session, arg string,
 	return s.Show(r, func(w io.Writer) { WritePublicRecord(w, r) })
 }
 
-// StalenessWarnings returns the reasons why a resolver's response may be out of date. p is nil in a node's response.
+// StalenessWarnings returns the reasons why a resolver's response may be out of date. The proof may be nil, as it is in a node's
+// response.
 func StalenessWarnings(p *wire.Proof) (all []string) {
 	if p == nil {
 		return nil
@@ -186,8 +187,8 @@ func KeyUses(list []registry.Use) string {
 	return strings.Join(texts, ", ")
 }
 
-// Status returns a record's status for display. For an organisation whose record is active, that is its accreditation status, so
-// it shows as active only while it is accredited.
+// Status returns a record's status for display. If an organisation's record is active, Status returns its accreditation status
+// instead. An organisation therefore shows as active only while it is accredited.
 func Status(r wire.Record) string {
 	if r.Organisation != nil && r.Status == registry.Active {
 		return string(r.Organisation.Status)

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// splitEntries splits values that hold several comma-separated entries, as in an environment variable. A comma is a separator
-// only if beginsEntry accepts the text after it, because "50,000" and court references contain commas too.
+// splitEntries splits values that hold several comma-separated entries, as in an environment variable. An entry may itself
+// contain commas, as "50,000" and court references do. So a comma is a separator only if beginsEntry accepts the text after it.
 func splitEntries(values []string, beginsEntry func(string) bool) (entries []string) {
 	for _, value := range values {
 		value = strings.Trim(input.Trim(value), ",")

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// Clock, if not nil, replaces the machine's clocks. Tests in virtual time set it, because the time since boot would otherwise be
-// real.
+// Clock, if not nil, replaces the machine's clocks. Tests in virtual time set it, because the clock that measures time since boot
+// would otherwise run in real time.
 var Clock clock.Clocks
 
 // Settings are the flags of "dcann serve". They set node.Config, and control how the process logs and how it reports readiness.
@@ -39,7 +39,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 
 	lists := map[string]*[]string{"node": &s.nodes, "creations-by-network": &s.networks, "withhold": &s.withhold}
 	for _, field := range settingtag.Fields(&s.Config) {
-		if texts := lists[field.Name]; texts != nil { // NodeConfig parses them
+		if texts := lists[field.Name]; texts != nil { // NodeConfig parses these lists
 			field.Value = reflect.ValueOf(texts).Elem()
 		}
 		settings.BindField(f, field)
@@ -51,7 +51,7 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 	settings.AddAlias(f, "listen", "http")
 }
 
-// zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor never.
+// zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor "never".
 func zeroMeansDefault(field settingtag.Field) bool {
 	isComputed := field.HelpDescribesDefault() && field.Tag.Get("never") == ""
 	return field.IsNumber() && (field.Tag.Get("default") != "" || isComputed)

@@ -9,6 +9,6 @@ import (
 	"github.com/dcann/dcann/node/faulty"
 )
 
-// parts returns the faulty parts that the environment asks for. Only this file and package faulty distinguish
-// a binary for scripts/e2e/chaos from a normal one.
+// parts returns the faulty parts that the environment asks for. A binary for scripts/e2e/chaos differs from a normal one only in
+// this file and in package faulty.
 func parts() node.Parts { return faulty.PartsFromEnv(os.Getenv) }
