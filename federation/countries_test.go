@@ -29,7 +29,7 @@ func productionProposal(fx *fixture, codes ...registry.Country) *board.Proposal 
 	return p
 }
 
-func TestProposalCheckRefusesInvalidZones(t *testing.T) {
+func TestProposalValidation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	type proposal = *board.Proposal
@@ -86,11 +86,11 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 }
 
 // The quorum for fr is two witnesses and the auditor. Neither fr itself nor the suspended pl counts as a witness.
-func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
+func TestWitnessEligibilityForCountryQuorum(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de", "ee", "it", "pl")
-	fx.must(p.SetStatus("pl", fx.period(federation.Suspended)))
+	fx.must(p.SetCountryStatus("pl", fx.period(federation.Suspended)))
 	fx.must(p.Check(nil, fx.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
 
@@ -115,7 +115,7 @@ func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
 
 // The test changes the last character of each value in a signed proposal. If the result is still a valid proposal, the
 // summary for the board's members must show the change, and the old signatures must not count.
-func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
+func TestTamperingWithSignedProposalIsDetected(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de")

@@ -48,7 +48,7 @@ func newFixture(t testing.TB) *fixture {
 
 	p := fx.foundingProposal()
 	p.Countries.Test = true
-	c := newCountry(rogue.Country)
+	c := newCountry(rogue.DefaultCountry)
 	c.Endpoints = []string{fx.node.URL}
 	c.Logs = []federation.Log{{Key: fx.registry.VerifierKey()}}
 	c.Accreditation = fx.registry.AccreditationKeys()
@@ -161,7 +161,7 @@ func (fx *fixture) publish(p *board.Proposal, members ...string) error {
 func (fx *fixture) setStatus(s federation.Status) {
 	fx.Helper()
 	p := fx.propose()
-	fx.must(p.SetStatus(rogue.Country, fx.period(s)))
+	fx.must(p.SetCountryStatus(rogue.DefaultCountry, fx.period(s)))
 	fx.must(fx.publish(p, "anna", "cleo"))
 }
 

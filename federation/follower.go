@@ -98,7 +98,7 @@ func NewFollower(c Config) (*Follower, error) {
 	}
 
 	if c.Transport == nil {
-		c.Transport = outbound.NewReloadingTransport(c.CurrentTLS, outbound.NewFailover)
+		c.Transport = outbound.NewReloadingTransport(c.CurrentTLS, outbound.NewFailoverTransport)
 	}
 	if c.GuardedTransport == nil {
 		c.GuardedTransport = outbound.NewReloadingTransport(c.CurrentTLS, guarded)
@@ -131,8 +131,8 @@ func (f *Follower) Transport() http.RoundTripper {
 
 // Close closes the idle connections.
 func (f *Follower) Close() {
-	outbound.CloseIdle(f.unguarded)
-	outbound.CloseIdle(f.guarded)
+	outbound.CloseIdleConnections(f.unguarded)
+	outbound.CloseIdleConnections(f.guarded)
 }
 
 // DefaultTimeout is the default of Config.Timeout.

@@ -143,7 +143,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	}
 }
 
-func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
+func TestKeyRotationByBoardAfterCompromise(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 
@@ -205,7 +205,7 @@ func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 			}
 
 			refreshErr := fx.refresh()
-			r, err := fx.follower.Registry(t.Context(), rogue.Country)
+			r, err := fx.follower.Registry(t.Context(), rogue.DefaultCountry)
 
 			check := func(what string, got bool, afterHours int) {
 				if want := !keeperRuns && hours > afterHours; got != want {
@@ -237,7 +237,7 @@ func TestBoardRenewsExpiredZone(t *testing.T) {
 	fx.must(fx.refresh())
 }
 
-func TestRestoredKeeperSignsUnlessBoardFilesAreLost(t *testing.T) {
+func TestKeeperAfterRestoreFromBackup(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	restore := fx.backup()
@@ -380,6 +380,6 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 func TestOSErrorDoesNotAdviseDeletingLocalZone(t *testing.T) {
 	fx := newFixture(t)
 	fx.must(fx.refresh())
-	testkit.ExpectNoDataLossAdvice(t, fx.follower.Load)
+	testkit.ExpectOpenFileLimitError(t, fx.follower.Load)
 	fx.must(fx.follower.Load())
 }

@@ -23,7 +23,7 @@ import (
 func (fx *fixture) publishCountryChange(edit func(*federation.Country)) {
 	fx.Helper()
 	p := fx.propose()
-	c := *p.Countries.Find(rogue.Country)
+	c := *p.Countries.Find(rogue.DefaultCountry)
 	edit(&c)
 	p.SetCountry(c, fx.period(""))
 	fx.must(fx.publish(p, "anna", "ben"))
@@ -116,7 +116,7 @@ func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 		fx.publishCountryChange(func(c *federation.Country) { c.Accreditation = keys })
 	}
 
-	publishKeys(newCountry(rogue.Country).Accreditation)
+	publishKeys(newCountry(rogue.DefaultCountry).Accreditation)
 	fx.must(fx.follower.Refresh(t.Context()))
 	publishKeys(fx.registry.AccreditationKeys())
 
@@ -167,7 +167,7 @@ func TestLookupRefreshesZoneAfterWitnessKeyRotation(t *testing.T) {
 	fx := newFixture(t)
 	page := rogue.NewNode()
 	defer page.Close()
-	page.Fail(registry.NotFound)
+	page.RejectAllRequests(registry.NotFound)
 
 	other := newCountry("xa")
 	replaceKey := func() {

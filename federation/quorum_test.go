@@ -57,11 +57,11 @@ func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 			[]string{"de cannot meet the quorum until a new witness cosigns: it needs 3, and 2", "ee cannot",
 				"Start the new witness before you publish: uncached lookups in fr then fail",
 				"needs all 3 witnesses of a country, so nothing new is proved while one is down: propose --need-witnesses 2"}},
-		"a suspension": {func(p proposal) { fx.must(p.SetStatus("ee", fx.period(federation.Suspended))) },
+		"a suspension": {func(p proposal) { fx.must(p.SetCountryStatus("ee", fx.period(federation.Suspended))) },
 			[]string{"de cannot meet the quorum of 2 countries, since it has only 1", "fr cannot"}},
 		"a country that is left alone": {func(p proposal) {
-			fx.must(p.SetStatus("ee", fx.period(federation.Left)))
-			fx.must(p.SetStatus("de", fx.period(federation.Left)))
+			fx.must(p.SetCountryStatus("ee", fx.period(federation.Left)))
+			fx.must(p.SetCountryStatus("de", fx.period(federation.Left)))
 		}, []string{"fr cannot meet the quorum of 2 countries, since no country witnesses it"}},
 		"a further accreditation key": {func(p proposal) {
 			fr := p.Countries.Find("fr")

@@ -125,7 +125,7 @@ func TestSlowRefreshDoesNotBlockOrUndoConcurrentRefresh(t *testing.T) {
 	}
 }
 
-func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
+func TestRefreshUpdatesInMemoryZoneIfDiskWriteFails(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{".lock", ".new"} { // simulate a read-only disk and a full disk
 		fx := newFixture(t)
@@ -223,7 +223,7 @@ func TestTargetLongerThanSignedLengthIsRefused(t *testing.T) {
 }
 
 // TUF 5.3.3: reaching the limit on new roots stops the fetch without an error.
-func TestFetchingRootsResumesAtNextRefresh(t *testing.T) {
+func TestRootChainFetchResumesAfterReachingLimit(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for version := int64(2); version <= 4; version++ {

@@ -103,7 +103,7 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	} {
 		b := fx.registry.Seal().ZoneBundle()
 		b.Subject.Last = last
-		_, err := proof.Verify(b, rogue.Must(fx.follower.Registry(t.Context(), rogue.Country)).Signers, nil, fx.now)
+		_, err := proof.Verify(b, rogue.Must(fx.follower.Registry(t.Context(), rogue.DefaultCountry)).Signers, nil, fx.now)
 		fx.wantError(err, registry.Unverifiable, want)
 	}
 }
@@ -120,8 +120,8 @@ func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 		fx.must(errorOf(resolve(0)))
 
 		p := fx.propose()
-		c := *p.Countries.Find(rogue.Country)
-		change(&c, new(newCountry(rogue.Country)))
+		c := *p.Countries.Find(rogue.DefaultCountry)
+		change(&c, new(newCountry(rogue.DefaultCountry)))
 		p.SetCountry(c, fx.period(""))
 		fx.must(fx.publish(p, "anna", "ben"))
 		fx.must(fx.follower.Refresh(t.Context()))
@@ -139,8 +139,8 @@ func TestLookupFailsUntilZoneWithNewKeyIsFetched(t *testing.T) {
 	}
 
 	// The registry uses an accreditation key that the zone does not list.
-	own := fx.published().Find(rogue.Country).Accreditation
-	publishKeys(newCountry(rogue.Country).Accreditation)
+	own := fx.published().Find(rogue.DefaultCountry).Accreditation
+	publishKeys(newCountry(rogue.DefaultCountry).Accreditation)
 	fx.must(fx.follower.Refresh(t.Context()))
 	resolve := fx.newResolveFunc(fx.follower)
 	fx.wantError(errorOf(resolve(0)), resolver.Unverifiable, "accredits with the key")
@@ -176,8 +176,8 @@ func TestResolverAcceptsKeyAddedToZoneDuringLookup(t *testing.T) {
 		fx.publishCountryChange(func(c *federation.Country) { c.Logs = logs })
 	}
 
-	own := fx.published().Find(rogue.Country).Logs
-	publishLogs(newCountry(rogue.Country).Logs)
+	own := fx.published().Find(rogue.DefaultCountry).Logs
+	publishLogs(newCountry(rogue.DefaultCountry).Logs)
 	fx.must(fx.follower.Refresh(t.Context()))
 	publishLogs(own)
 
@@ -255,7 +255,7 @@ func (fx *fixture) publishAndRefresh(edit func(*federation.Country)) {
 	fx.must(fx.follower.Refresh(fx.Context()))
 }
 
-func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
+func TestResolverCacheInvalidationAfterZoneChange(t *testing.T) {
 	t.Parallel()
 	other := newCountry("xb").Accreditation
 	cases := map[string]struct {
@@ -264,7 +264,7 @@ func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 	}{
 		"a key is added":            {func(c *federation.Country) { c.Accreditation = append(other, c.Accreditation...) }, true},
 		"a key is removed":          {func(c *federation.Country) { c.Accreditation = other }, false},
-		"the log's key is replaced": {func(c *federation.Country) { c.Logs = newCountry(rogue.Country).Logs }, false},
+		"the log's key is replaced": {func(c *federation.Country) { c.Logs = newCountry(rogue.DefaultCountry).Logs }, false},
 	}
 
 	for name, c := range cases {
@@ -274,7 +274,7 @@ func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 		fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 
 		fx.publishAndRefresh(c.edit)
-		fx.node.Fail(registry.Unavailable)
+		fx.node.RejectAllRequests(registry.Unavailable)
 
 		found, err := r.Resolve(t.Context(), string(fx.registry.Alice))
 		if (err == nil) != c.wantCached {

@@ -101,7 +101,7 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	}
 
 	path := filepath.Join(string(d), ".lock")
-	lock, err := lockedfile.OpenFile(path, fileowner.LockFlags, 0o666)
+	lock, err := lockedfile.OpenFile(path, fileowner.LockFileOpenFlags, 0o666)
 	if err == nil {
 		fileowner.ChownToDirOwner(path) // in case the superuser has created the file
 		return func() { _ = lock.Close() }, nil

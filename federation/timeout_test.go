@@ -43,7 +43,7 @@ func TestRefreshGivesUpOnUnresponsiveSource(t *testing.T) {
 	})
 }
 
-func TestRunPausesOnlyTheRateLimitedSource(t *testing.T) {
+func TestFollowerBacksOffOnlyFromRateLimitingSource(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for status, want := range map[int]int64{http.StatusTooManyRequests: 3, http.StatusBadGateway: 12} {
@@ -72,7 +72,7 @@ func TestRunPausesOnlyTheRateLimitedSource(t *testing.T) {
 	}
 }
 
-func TestRunBacksOffAfter429EvenBeforeFirstZone(t *testing.T) {
+func TestFollowerWithoutZoneBacksOffAfter429(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	synctest.Test(t, func(t *testing.T) {

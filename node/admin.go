@@ -54,7 +54,7 @@ import (
 //	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.RollbackCheckPath
 //	GET  /backup/files      the names and sizes of the backups and change files of this node, as text
 //	POST /backup/files      adds name=NAME and size=BYTES to that list
-//	GET  /changes           a change file (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM
+//	GET  /changes           a change file (node/archive): see Cluster.WriteChangeFile for after=INDEX and term=TERM
 //	POST /changes/done      like /backup/done, for a change file
 //	GET  /histories         wire.HistoryCheck: verifies this node's records for two seconds; after=NEXT continues
 //	GET  /limits            wire.LimitReport: the client addresses that this node is rate-limiting
@@ -90,7 +90,7 @@ func (n *Node) adminServer() *http.Server {
 // adminWrites mounts the routes that change the registry's data or its transparency log.
 func (n *Node) adminWrites(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathScrub, n.adminCall(func(s *session, r *http.Request) (any, error) {
-		return nil, s.cluster.Scrub(r.Context())
+		return nil, s.cluster.ScrubErasedData(r.Context())
 	}))
 
 	mux.Handle("POST "+wire.PathPolicy, n.adminCall(func(s *session, r *http.Request) (any, error) {
@@ -140,7 +140,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		return n.overview(r.Context(), s)
 	}))
 
-	mux.Handle("POST "+wire.PathFound, adminrpc.Handle(func(r *http.Request) (any, error) {
+	mux.Handle("POST "+wire.PathFound, adminrpc.JSONHandler(func(r *http.Request) (any, error) {
 		err := n.found(r.Context())
 		if errors.Is(err, registry.Unavailable) {
 			httpservice.MarkRequestPending(r)
@@ -290,20 +290,20 @@ func (n *Node) adminHandler(handlerFor func(*session) http.Handler) http.Handler
 			handlerFor(s).ServeHTTP(w, r.WithContext(ctx))
 		})
 	}
-	withoutSession := adminrpc.Handle(func(*http.Request) (any, error) { return nil, n.whyNoSession() })
+	withoutSession := adminrpc.JSONHandler(func(*http.Request) (any, error) { return nil, n.whyNoSession() })
 	return n.inSession(withSession, withoutSession.ServeHTTP)
 }
 
-// adminCall is like adminrpc.Handle, but also passes the current session to the callback.
+// adminCall is like adminrpc.JSONHandler, but also passes the current session to the callback.
 func (n *Node) adminCall(do func(*session, *http.Request) (any, error)) http.Handler {
 	return n.adminHandler(func(s *session) http.Handler {
-		return adminrpc.Handle(func(r *http.Request) (any, error) { return do(s, r) })
+		return adminrpc.JSONHandler(func(r *http.Request) (any, error) { return do(s, r) })
 	})
 }
 
-// adminStream is like adminrpc.Stream, but also passes the current session to the callback.
+// adminStream is like adminrpc.StreamHandler, but also passes the current session to the callback.
 func (n *Node) adminStream(do func(*session, http.ResponseWriter, *http.Request) error) http.Handler {
 	return n.adminHandler(func(s *session) http.Handler {
-		return adminrpc.Stream(backupStallLimit, func(w http.ResponseWriter, r *http.Request) error { return do(s, w, r) })
+		return adminrpc.StreamHandler(backupStallLimit, func(w http.ResponseWriter, r *http.Request) error { return do(s, w, r) })
 	})
 }

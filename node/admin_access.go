@@ -39,7 +39,7 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 
 		// MarkRequestUnauthorised records in the call's log line that the caller is not the operator.
 		switch {
-		case limit.FromWebPage(r), overTCP && !limit.IsLoopbackHost(r.Host):
+		case limit.IsFromWebPage(r), overTCP && !limit.IsLoopbackHost(r.Host):
 			httpservice.MarkRequestUnauthorised(r)
 			adminrpc.WriteError(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))

@@ -195,7 +195,7 @@ func TestWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 
 // A session can end although admin clients have stalled. One client has stopped reading a backup, and another never sends the
 // rest of its request.
-func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
+func TestStalledAdminClientDoesNotDelayEndOfNodeSession(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		n, s := new(Node), new(session)

@@ -42,7 +42,7 @@ func (c Config) logHost() string {
 // validateLog checks the settings for signing the transparency log.
 func (c Config) validateLog() error {
 	if c.signs() {
-		return logsigner.CheckHost(c.logHost())
+		return logsigner.CheckOriginHost(c.logHost())
 	}
 
 	if c.Witnesses != "" {
@@ -101,7 +101,7 @@ func createKey(path string) (jws.PrivateKey, error) {
 // nextCheckpointKey returns the log's verifier key if the log belongs to a new timeline and has not yet published a checkpoint.
 // Otherwise it returns "".
 func (n *Node) nextCheckpointKey(log state.Log) string {
-	if n.logSigner == nil || log.Published() != nil || len(log.FormerCheckpoints()) == 0 {
+	if n.logSigner == nil || log.CurrentPublication() != nil || len(log.EarlierTimelineCheckpoints()) == 0 {
 		return ""
 	}
 	first, due := log.UnpublishedCheckpoint(n.logSigner.Host)

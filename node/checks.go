@@ -66,10 +66,10 @@ func (n *Node) memberChecks(s *session) readiness.List {
 		readiness.Warn.CheckFromMessages("certificate-files", n.public.Certificate().ReloadWarning()),
 		readiness.Warn.CheckFromMessages("ca", n.ca.Warnings("ca")...),
 		readiness.Warn.CheckFromMessages("peer-port", peerPort...),
-		readiness.Warn.ProblemIf("founding-marker", n.markerMissing.Load(), markerWarning),
-		readiness.Warn.ProblemIf("old-data", n.keepsOldData(), oldDataWarning),
-		readiness.Warn.Check("publishing", s.cluster.PublishWarning()).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("erasure", s.cluster.ScrubWarning()),
+		readiness.Warn.CheckWithProblemIf("founding-marker", n.markerMissing.Load(), markerWarning),
+		readiness.Warn.CheckWithProblemIf("old-data", n.keepsOldData(), oldDataWarning),
+		readiness.Warn.Check("publishing", s.cluster.PublicationWarning()).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("erasure", s.cluster.ErasureScrubWarning()),
 	}
 }
 
@@ -85,7 +85,7 @@ func (n *Node) registryChecks(s *session) readiness.List {
 		refused = fmt.Errorf("resolvers refuse this registry: %w", err)
 	}
 
-	zone := zonewatch.Checks(n.zone.follower(), time.Now())
+	zone := zonewatch.ReadinessChecks(n.zone.follower(), time.Now())
 	zone[0].OwnAlert = true
 	trust, _ := n.witnessesOf(n.Country())
 	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil // an unfetched root zone may list witnesses
@@ -93,7 +93,7 @@ func (n *Node) registryChecks(s *session) readiness.List {
 	return append(zone,
 		readiness.Warn.Check("objection", objections...).WithOwnAlert(),
 		readiness.Warn.Check("self-check", refused).WithOwnAlert(),
-		readiness.Warn.ProblemIf(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithOwnAlert(),
+		readiness.Warn.CheckWithProblemIf(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithOwnAlert(),
 		readiness.Warn.CheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
 }
 
@@ -103,10 +103,10 @@ func (n *Node) liveChecks(s *session) readiness.List {
 	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a leader's clock
 	// was too fast.
 	var timeAhead, late string
-	published := s.store.Log().Published()
-	if ahead := s.cluster.RegistryTimeAhead(); ahead > 0 {
+	published := s.store.Log().CurrentPublication()
+	if ahead := s.cluster.RegistryTimeAheadBy(); ahead > 0 {
 		timeAhead = fmt.Sprintf("registry time is %s ahead of this node's clock", ahead.Round(time.Second))
-	} else if published != nil && s.store.LastTime().Time().Sub(published.Time) > maxPublishLag {
+	} else if published != nil && s.store.LastEntryTime().Time().Sub(published.Time) > maxPublishLag {
 		late = "no checkpoint of the log was published since " + published.Time.UTC().Format(time.RFC3339)
 	}
 
@@ -124,12 +124,12 @@ func (n *Node) liveChecks(s *session) readiness.List {
 func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 	var settings string
 	if settingsErr != nil {
-		settings = "its settings file would fail at the next start: " + errtext.ForOperator(settingsErr)
+		settings = "its settings file would fail at the next start: " + errtext.TextForOperator(settingsErr)
 	}
 	var witnesses []string
 	for _, name := range slices.Sorted(maps.Keys(n.cosigners(s.store.Log()))) {
 		if err := s.cluster.WitnessFailure(name); err != nil {
-			witnesses = append(witnesses, "witness "+name+" does not cosign: "+errtext.ForOperator(err))
+			witnesses = append(witnesses, "witness "+name+" does not cosign: "+errtext.TextForOperator(err))
 		}
 	}
 
@@ -143,7 +143,7 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 // quorumWarning returns a warning that names the missing witnesses if the published checkpoint lacks a quorum of cosignatures.
 func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 	cosigners := n.cosigners(s.store.Log())
-	hasPublished := s.store.Log().Published() != nil // before the first checkpoint, witnesses may not have been contacted
+	hasPublished := s.store.Log().CurrentPublication() != nil // before the first checkpoint, witnesses may not have been contacted
 	if trust == nil || !hasPublished || trust.IsQuorum(cosigners) {
 		return ""
 	}
@@ -159,7 +159,7 @@ func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 func (n *Node) validityWarnings() map[string]string {
 	warnings := map[string]string{}
 	if n.mesh != nil {
-		warnings["node"] = n.mesh.ValidityWarning()
+		warnings["node"] = n.mesh.CertificateWarning()
 	}
 	if n.public.Certificate() != nil {
 		warnings["public"] = n.public.Certificate().ValidityWarning()

@@ -42,7 +42,7 @@ func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 
 // A member's failing check appears on the home page, in /readyz and in the metrics, and exactly once in "dcann cluster status".
 // Only that command reveals a witness's address.
-func TestMemberWarningAppearsInReadyzMetricsAndStatus(t *testing.T) {
+func TestReportingOfFailedNodeHealthCheck(t *testing.T) {
 	t.Parallel()
 	witnesses, host := brokenWitness(t, http.StatusNotFound)
 	policy, _ := signedPolicy(t, "xa")
@@ -73,7 +73,7 @@ func TestMemberWarningAppearsInReadyzMetricsAndStatus(t *testing.T) {
 	for path, want := range map[string]string{
 		"/":            markerWarning,
 		wire.PathReady: "ok, but " + markerWarning,
-		wire.PathReady + "?" + readiness.JSONQuery: `{"name":"founding-marker","level":"warn","text":"` + markerWarning,
+		wire.PathReady + "?" + readiness.JSONFormatQueryString: `{"name":"founding-marker","level":"warn","text":"` + markerWarning,
 		wire.PathMetrics: `dcann_check{level="warn",name="founding-marker"} 1`,
 	} {
 		if got := string(get(n.publicHandler(), path)); !strings.Contains(got, want) || strings.Contains(got, host) {
@@ -109,7 +109,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 }
 
 // "dcann cluster status --check" tolerates the "no witness" warning, so the overview must identify that warning.
-func TestStatusIdentifiesWarningAboutMissingWitness(t *testing.T) {
+func TestClusterOverviewHasMissingWitnessWarningField(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})
 	w := httptest.NewRecorder()

@@ -223,19 +223,19 @@ const (
 	DefaultDevCountry  = registry.Country("xz")
 )
 
-// AdminOff is the value of Config.Admin that disables the admin socket.
-const AdminOff = httpservice.AdminSocketDisabled
+// AdminSocketDisabled is the value of Config.Admin that disables the admin socket.
+const AdminSocketDisabled = httpservice.AdminSocketDisabled
 
 // withDefaults returns c with defaults for all missing values.
 func (c Config) withDefaults() Config {
 	c = settingtag.WithDefaults(c)
 	c.Admin = cmp.Or(c.Admin, "unix:"+filepath.Join(c.Data, "admin.sock"))
-	c.NodeAddress = c.OwnAddress()
+	c.NodeAddress = c.AdvertisedAddress()
 	return c
 }
 
-// OwnAddress returns the address at which other nodes reach this node.
-func (c Config) OwnAddress() string {
+// AdvertisedAddress returns the address at which other nodes reach this node.
+func (c Config) AdvertisedAddress() string {
 	for _, p := range c.Nodes {
 		if p.Name == c.Name {
 			return cmp.Or(c.NodeAddress, p.Address, c.NodeListen)
@@ -404,21 +404,21 @@ func (c Config) validateDev() error {
 
 // validateAdmin checks that Admin is off, a unix socket or a loopback address.
 func (c Config) validateAdmin() error {
-	if c.Admin == AdminOff {
+	if c.Admin == AdminSocketDisabled {
 		return nil
 	}
 
 	if path, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
-		if path == "" || len(path) > httpservice.MaxSocketPath {
+		if path == "" || len(path) > httpservice.MaxSocketPathLength {
 			return invalid("the setting 'admin' is %q, but a socket's path must have 1 to %d bytes: choose another path, "+
-				"or set it to %q", c.Admin, httpservice.MaxSocketPath, AdminOff)
+				"or set it to %q", c.Admin, httpservice.MaxSocketPathLength, AdminSocketDisabled)
 		}
 		return nil
 	}
 
 	host, _, err := net.SplitHostPort(c.Admin)
 	if err != nil {
-		return invalid("the setting 'admin' is %q: expected unix:<path>, host:port or %q", c.Admin, AdminOff)
+		return invalid("the setting 'admin' is %q: expected unix:<path>, host:port or %q", c.Admin, AdminSocketDisabled)
 	}
 	ip, err := netip.ParseAddr(host)
 	loopback := host == "localhost" || err == nil && ip.IsLoopback()

@@ -51,7 +51,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 }
 
 // The largest election timeout that a node accepts gives the longest leader lease that package cluster allows.
-func TestMaxElectionTimeoutGivesMaxLease(t *testing.T) {
+func TestMaxElectionTimeoutMatchesMaxLeaderLease(t *testing.T) {
 	t.Parallel()
 	c := Config{ElectionTimeout: maxElectionTimeout}
 	if lease := c.cluster(nil).LeaseTimeout; lease != cluster.MaxLeaseTimeout {

@@ -43,7 +43,7 @@ func TestConfigValidate(t *testing.T) {
 		{"admin on all interfaces", Config{Admin: "0.0.0.0:7401"}, []string{"0.0.0.0:7401", "loopback"}},
 		{"admin without address", Config{Admin: "here"}, []string{"here", "unix:"}},
 		{"admin on loopback", Config{Admin: "[::1]:7401"}, nil},
-		{"no admin", Config{Admin: AdminOff}, nil},
+		{"no admin", Config{Admin: AdminSocketDisabled}, nil},
 		{"socket path too long", Config{Admin: "unix:/" + strings.Repeat("x", 200)}, []string{"103 bytes"}},
 		{"invalid name", Config{Name: "N 1"}, []string{`name "N 1": expected 1 to 63`}},
 		{"election timeout too long", Config{ElectionTimeout: 5 * time.Second}, []string{"election-timeout is 5s"}},

@@ -39,7 +39,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c := Config{Data: data, HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
+	c := Config{Data: data, HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 
 	// The first round makes the files and loosens their permissions. The second start must correct the directories.
 	for _, first := range []bool{true, false} {
@@ -95,7 +95,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 // A node is not ready until its registry has a policy, because it would reject all requests.
 func TestNotReadyWithoutPolicy(t *testing.T) {
 	t.Parallel()
-	n, err := openNode(t, Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20})
+	n, err := openNode(t, Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 // policy.
 func TestStartFailsIfRaftLogIsMissing(t *testing.T) {
 	t.Parallel()
-	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
+	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 	n, err := openNode(t, c)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 )
 
 // Clients and unauthenticated peers cannot use up all file descriptors, whatever the process's limit is.
-func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
+func TestFileDescriptorBudgetsSumToLessThanLimit(t *testing.T) {
 	t.Parallel()
 	for _, d := range []descriptors{httpservice.MinOpenFileLimit, 1024, 4096, 65536, 1 << 30} {
 		if left := int(d) - d.public() - d.state() - d.handshakes(); left < int(d)/8 {

@@ -34,10 +34,10 @@ func (h *heldAnnouncement) Handle(ctx context.Context, r slog.Record) error {
 
 // A load balancer relies on /readyz, which can pass before the node has written its marker file and logged "ready". The shutdown
 // delay must apply from the moment that /readyz passes.
-func TestShutdownDelayAppliesAsSoonAsReadyzPasses(t *testing.T) {
+func TestShutdownDelayAppliesRightAfterNodeBecomesReady(t *testing.T) {
 	t.Parallel()
 	log := &heldAnnouncement{Handler: slog.NewTextHandler(t.Output(), nil), stopping: make(chan struct{})}
-	config := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20,
+	config := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20,
 		ShutdownDelay: time.Millisecond}
 	n, err := Open(t.Context(), config, "test", slog.New(log))
 	if err != nil {
@@ -49,7 +49,7 @@ func TestShutdownDelayAppliesAsSoonAsReadyzPasses(t *testing.T) {
 	defer stop()
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
-	testkit.RetryUntilOK(t, testkit.Condition("/readyz passes", func() bool {
+	testkit.RetryUntilOK(t, testkit.ErrorUnless("/readyz passes", func() bool {
 		res, err := http.Get(n.URL() + wire.PathReady)
 		if err != nil {
 			return false

@@ -50,7 +50,7 @@ func (n *Node) serveExplorer(s *session) {
 
 // isOutdated implements explorer.Config.IsOutdated.
 func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
-	published := store.Log().Published()
+	published := store.Log().CurrentPublication()
 	if published == nil {
 		return false
 	}
@@ -60,7 +60,7 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 	}
 
 	if proved.Origin == published.Origin {
-		needed, err := store.Log().RequiredPublishedSize(id, proof.Query{})
+		needed, err := store.Log().SizeNeededForBundle(id, proof.Query{})
 		return err != nil || needed > uint64(proved.Size)
 	}
 
@@ -81,7 +81,7 @@ const ownHost = "this-node.invalid"
 
 // Registry implements resolver.Trust.
 func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
-	p := o.session.store.Log().Published()
+	p := o.session.store.Log().CurrentPublication()
 	if p == nil {
 		return resolver.Registry{}, &resolver.Error{Kind: resolver.Unreachable, Detail: "the registry has published no " +
 			"checkpoint of its log"}

@@ -38,7 +38,7 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 	}
 	// Before the first checkpoint, the witnesses may not have been contacted, so skip them. The self-check below fails anyway
 	// until there is a checkpoint.
-	if trust, _ := n.witnessesOf(n.Country()); trust != nil && s.store.Log().Published() != nil {
+	if trust, _ := n.witnessesOf(n.Country()); trust != nil && s.store.Log().CurrentPublication() != nil {
 		cosigned := n.cosigners(s.store.Log())
 		g := serverGroup{
 			needed:  "quorum of witnesses and auditors",
@@ -150,7 +150,7 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	if len(failing) > 0 {
 		note = fmt.Sprintf(" (%s: %s)", g.failing, strings.Join(failing, ", "))
 	}
-	note = errtext.WithDetails(note, reasons...)
+	note = errtext.FormatWithDetails(note, reasons...)
 
 	workingWithout := func(lost []string) map[string]bool {
 		working := map[string]bool{}

@@ -80,7 +80,7 @@ func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
 	if n.config.CheckFounding == nil || !n.isFounder() || len(n.existingMarkerFiles()) > 0 {
 		return false
 	}
-	if hasData && !cluster.NeverJoined(n.config.cluster(nil), n.config.Data) {
+	if hasData && !cluster.HasNeverJoined(n.config.cluster(nil), n.config.Data) {
 		return false
 	}
 

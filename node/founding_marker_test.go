@@ -11,7 +11,7 @@ import (
 
 // The founding marker file records that the registry was bootstrapped. A node that cannot write it runs with a warning, and keeps
 // trying.
-func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
+func TestNodeWarnsWhileBootstrapMarkerFileIsUnwritable(t *testing.T) {
 	t.Parallel()
 	markerDir := filepath.Join(t.TempDir(), "missing")
 	policy, _ := signedPolicy(t, "xa")

@@ -46,7 +46,7 @@ func (n *Node) maintain(ctx context.Context) {
 // Reload asks the node to check at once whether its certificate, key or CA files have changed. It does not wait
 // for the result.
 func (n *Node) Reload() {
-	n.public.Reload()
+	n.public.TriggerCertificateReload()
 	select {
 	case n.reload <- struct{}{}:
 	default: // a check is already pending
@@ -65,7 +65,7 @@ func (n *Node) withSession(do func(*session)) {
 func (n *Node) reloadPeerCertificate(reloads *httpservice.CertReloadLogger) {
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
-		reloads.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
+		reloads.LogResult(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
 	}
 }
 
@@ -89,12 +89,12 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 		}
 	}
 
-	add(event.PeerPortProblem, n.mesh.ValidityWarning())
+	add(event.PeerPortProblem, n.mesh.CertificateWarning())
 	for _, warning := range n.mesh.Warnings() {
 		add(event.PeerPortProblem, warning)
 	}
-	if time.Now().After(n.mesh.Expires()) {
-		add(event.CertificateExpired, n.mesh.ValidityWarning())
+	if time.Now().After(n.mesh.CertificateExpiry()) {
+		add(event.CertificateExpired, n.mesh.CertificateWarning())
 	}
 	n.withSession(func(s *session) { add(event.RegistrySplit, s.cluster.SplitBrainWarning()) })
 	return current

@@ -80,7 +80,7 @@ func (n *Node) checkMemory(s *session) {
 	if n.config.MemoryLimit == 0 {
 		return
 	}
-	mapBytes := s.store.MapMemoryBytes()
+	mapBytes := s.store.MerkleMapMemoryBytes()
 	if n.config.hasEnoughMemory(mapBytes) {
 		return
 	}

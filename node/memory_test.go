@@ -11,7 +11,7 @@ import (
 
 // limitedTo returns the configuration of a node in a cgroup with the given memory limit.
 func limitedTo(cgroupMiB int64) Config {
-	return Config{Parts: Parts{MemoryLimit: memory.RuntimeLimit(cgroupMiB << 20)}}
+	return Config{Parts: Parts{MemoryLimit: memory.GoMemoryLimitFor(cgroupMiB << 20)}}
 }
 
 // The budgets shrink with the memory limit, down to fixed minima. An explicit cache size is kept whatever the limit.

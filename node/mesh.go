@@ -95,7 +95,7 @@ func (n *Node) peerConfig() peer.Config {
 		MaxHandshakes: n.descriptors.handshakes(),
 		Admit: func(name string) bool {
 			if s := n.current.Load(); s != nil {
-				return s.cluster.IsKnown(name)
+				return s.cluster.IsKnownNode(name)
 			}
 			return true
 		},
@@ -238,12 +238,12 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 		return nil, fmt.Errorf("the reply has more than %d bytes", peerrpc.MaxMessageSize)
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
 		refusal := cause.FromHTTPStatus(response.StatusCode).Errorf("status %d: %.200s", response.StatusCode, reply)
-		return nil, cause.AttachRemoteCode(response.Header.Get(cause.Header), refusal)
+		return nil, cause.AttachRemoteCode(response.Header.Get(cause.HeaderName), refusal)
 	}
 	return reply, nil
 }
 
-// Probe implements peerrpc.AddressCaller. It uses a connection of its own.
+// Probe implements peerrpc.AddressProber. It uses a connection of its own.
 func (l *meshLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
 	client := &http.Client{Transport: l.mesh.peer.RoundTripper(func(string) (string, bool) { return address, true })}
 	defer client.CloseIdleConnections()
@@ -283,7 +283,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 
 	// Any of these connections may carry a snapshot. The error can be ignored: without this timeout, a snapshot transfer just
 	// survives only shorter outages.
-	_ = peer.SetTCPUserTimeout(conn, peerrpc.MaxSnapshotPause)
+	_ = peer.SetTCPUserTimeout(conn, peerrpc.SnapshotStallTimeout)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 const (
 	chunkBytes = 32 << 10 // each chunk of this size renews the write deadline
 
-	maxWriteTimeout = peerrpc.MaxSnapshotPause // for one chunk
-	maxReplyTimeout = 5 * time.Minute          // long, because the receiver of a snapshot syncs it before it replies
+	maxWriteTimeout = peerrpc.SnapshotStallTimeout // for one chunk
+	maxReplyTimeout = 5 * time.Minute              // long, because the receiver of a snapshot syncs it before it replies
 
 	// Written bytes may still be in the buffers of a slow link. So each chunk adds chunkTransit to the wait for the reply.
 	chunkTransit = 2 * time.Second
@@ -42,8 +42,8 @@ func (c *progressConn) SetDeadline(t time.Time) error {
 	// Only a snapshot has a timeout above raftTimeout. Raft closes the connection after a snapshot, so the TCP user timeout never
 	// needs to be reset.
 	if c.timeout > raftTimeout {
-		c.timeout = max(c.timeout, peerrpc.MaxSnapshotPause)
-		if err := peer.SetTCPUserTimeout(c.Conn, peerrpc.MaxSnapshotPause); err != nil {
+		c.timeout = max(c.timeout, peerrpc.SnapshotStallTimeout)
+		if err := peer.SetTCPUserTimeout(c.Conn, peerrpc.SnapshotStallTimeout); err != nil {
 			return err
 		}
 	}

@@ -20,7 +20,7 @@ import (
 // registerMetrics adds the metrics of the node and of the process to those of package lookup.
 func (n *Node) registerMetrics(s *session) {
 	s.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	s.metrics.MustRegister(metric.Func(func(out metric.Scrape) { n.collect(out, s) }))
+	s.metrics.MustRegister(metric.CollectorFunc(func(out metric.Scrape) { n.collect(out, s) }))
 	if n.zone != nil {
 		s.metrics.MustRegister(zonewatch.Metrics(n.zone.Follower))
 	}
@@ -35,7 +35,7 @@ func (n *Node) collect(out metric.Scrape, s *session) {
 	n.scrubMetrics(out, s, status)
 	n.witnessMetrics(out, s, status)
 	raftMetrics(out, status)
-	countMetrics(out, s.store.Counts())
+	countMetrics(out, s.store.RecordCounts())
 	if p := s.store.Policy(); p != nil {
 		out.Gauge("dcann_policy_version", "Version of the policy in force. Absent before the first policy.", float64(p.Version))
 	}
@@ -47,8 +47,8 @@ func (n *Node) collect(out metric.Scrape, s *session) {
 func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Status) {
 	out.Gauge("dcann_build_info", "1, with the release that runs.", 1, "version", n.version)
 	out.Gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
-		metric.OneIf(s.cluster.SplitBrainWarning() != ""))
-	out.Gauge("dcann_left_behind", "1 on the leader of the old side of a split.", metric.OneIf(s.cluster.LeftBehind()))
+		metric.BoolToFloat(s.cluster.SplitBrainWarning() != ""))
+	out.Gauge("dcann_left_behind", "1 on the leader of the old side of a split.", metric.BoolToFloat(s.cluster.LeftBehind()))
 	out.Counter("dcann_raft_bad_signatures_total", "Committed commands whose signature this node could not verify.",
 		n.badSignatures.Load())
 	out.Counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", n.installed.Load())
@@ -63,10 +63,10 @@ func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Statu
 	}
 
 	out.Gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong.",
-		metric.OneIf(s.cluster.ClockReport().Doubt != ""))
+		metric.BoolToFloat(s.cluster.ClockReport().Doubt != ""))
 	out.Gauge("dcann_registry_time_ahead_seconds",
 		"How far registry time is ahead of this node's clock, 0 if no more than clocks may differ.",
-		s.cluster.RegistryTimeAhead().Seconds())
+		s.cluster.RegistryTimeAheadBy().Seconds())
 	if status.ClockKnown {
 		out.Gauge("dcann_clock_offset_seconds", "How far this clock is ahead of the voters' median, as the leader finds.",
 			status.ClockOffset.Seconds())
@@ -86,7 +86,7 @@ func abilityGrades(faults []wire.HealthFault) map[wire.Ability]float64 {
 		wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0,
 	}
 	for _, fault := range faults {
-		grades[fault.Ability] = 1 + metric.OneIf(fault.Fitness == wire.Unable)
+		grades[fault.Ability] = 1 + metric.BoolToFloat(fault.Fitness == wire.Unable)
 	}
 	return grades
 }
@@ -95,10 +95,10 @@ func abilityGrades(faults []wire.HealthFault) map[wire.Ability]float64 {
 func memberMetrics(out metric.Scrape, members []wire.NodeStatus) {
 	for _, m := range members {
 		out.Gauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is healthy.",
-			metric.OneIf(m.Healthy), "member", m.Name)
+			metric.BoolToFloat(m.Healthy), "member", m.Name)
 		out.Gauge("dcann_member_state_differs",
 			"1 if a member's state is not that of the majority, as the leader finds every minute.",
-			metric.OneIf(m.Differs), "member", m.Name)
+			metric.BoolToFloat(m.Differs), "member", m.Name)
 		if m.Heard == nil {
 			continue
 		}
@@ -111,7 +111,7 @@ func memberMetrics(out metric.Scrape, members []wire.NodeStatus) {
 }
 
 func (n *Node) connectionMetrics(out metric.Scrape) {
-	open, evicted, refused := n.public.Connections().Counts()
+	open, evicted, refused := n.public.Listener().ConnectionCounts()
 	out.Gauge("dcann_http_connections", "Connections to the public address.", float64(open))
 	for which, closed := range map[string]uint64{"waiting": evicted, "new": refused} {
 		out.Counter("dcann_http_connections_closed_total",
@@ -124,7 +124,7 @@ func (n *Node) connectionMetrics(out metric.Scrape) {
 		expiries["public"] = c.Expires()
 	}
 	if n.mesh != nil {
-		expiries["node"] = n.mesh.Expires()
+		expiries["node"] = n.mesh.CertificateExpiry()
 		waiting, closed := n.mesh.UnauthenticatedConns()
 		out.Gauge("dcann_node_strangers",
 			"Connections to the port for other nodes that have not yet shown that they are a member's.", float64(waiting))
@@ -138,19 +138,19 @@ func (n *Node) connectionMetrics(out metric.Scrape) {
 	}
 	for certificate, warning := range n.validityWarnings() {
 		out.Gauge("dcann_certificate_warning", "1 if a certificate in the chain is not valid, or expires soon.",
-			metric.OneIf(warning != ""), "certificate", certificate)
+			metric.BoolToFloat(warning != ""), "certificate", certificate)
 	}
 }
 
 func raftMetrics(out metric.Scrape, status cluster.Status) {
-	out.Gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", metric.OneIf(status.Role == "leader"))
-	out.Gauge("dcann_raft_leader_known", "1 if this node knows who leads.", metric.OneIf(status.Leader != ""))
+	out.Gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", metric.BoolToFloat(status.Role == "leader"))
+	out.Gauge("dcann_raft_leader_known", "1 if this node knows who leads.", metric.BoolToFloat(status.Leader != ""))
 	out.Counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term.", status.LeaderChanges)
 	out.Gauge("dcann_raft_term", "Raft term.", float64(status.Term))
 
 	var voters float64
 	for _, m := range status.Members {
-		voters += metric.OneIf(m.Voter)
+		voters += metric.BoolToFloat(m.Voter)
 	}
 	out.Gauge("dcann_raft_voters", "Members that vote.", voters)
 	out.Gauge("dcann_raft_nonvoters", "Members that do not vote: read replicas, and new nodes that have not caught up.",
@@ -205,17 +205,17 @@ func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status
 func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status) {
 	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.FreeDiskBytes))
 	out.Gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.",
-		metric.OneIf(status.FreeDiskBytes < n.config.MinFree))
+		metric.BoolToFloat(status.FreeDiskBytes < n.config.MinFree))
 	out.Gauge(lastbackup.Metric, lastbackup.Help, n.lastBackup.UnixSeconds())
 	out.Gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, n.lastChanges.UnixSeconds())
 
 	out.Gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", float64(s.store.Metrics().DiskBytes))
 	out.Gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", float64(s.store.ClusterVersion()))
 	out.Gauge("dcann_state_level_outdated", "1 on the leader if all members support a higher cluster version.",
-		metric.OneIf(clusterVersionWarning(s) != ""))
+		metric.BoolToFloat(clusterVersionWarning(s) != ""))
 
 	publishedAge := math.Inf(1)
-	if p := s.store.Log().Published(); p != nil {
+	if p := s.store.Log().CurrentPublication(); p != nil {
 		publishedAge = max(0, time.Since(p.Time).Seconds())
 	}
 	out.Gauge("dcann_journal_entries", "Entries of the log, published or not.", float64(s.store.NextPosition()))

@@ -83,7 +83,7 @@ func declaredMetrics(t *testing.T) map[string]string {
 }
 
 // samplesOf returns the value of each gauge and counter, keyed by its name and label values.
-func samplesOf(t *testing.T, collect metric.Func) map[string]float64 {
+func samplesOf(t *testing.T, collect metric.CollectorFunc) map[string]float64 {
 	t.Helper()
 	all := prometheus.NewRegistry()
 	all.MustRegister(collect)
@@ -287,7 +287,7 @@ func (c *offsetClock) Now() time.Time { return c.Machine.Now().Add(time.Duration
 
 // The node writes with a clock that is an hour ahead, and the clock is then corrected. Registry time stays ahead, and both
 // /readyz and the metric report by how much.
-func TestRegistryTimeAheadIsReported(t *testing.T) {
+func TestNodeWarnsIfRegistryTimeIsInFuture(t *testing.T) {
 	t.Parallel()
 	var machine offsetClock
 	machine.by.Store(int64(time.Hour))

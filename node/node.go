@@ -96,13 +96,13 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 		ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}),
 		reload: make(chan struct{}, 1),
 	}
-	if n.public, err = httpservice.Lock(config.listener(), log); err != nil {
+	if n.public, err = httpservice.NewWithDirLock(config.listener(), log); err != nil {
 		return nil, err
 	}
 	log.Info("starting", "version", version)
 
 	n.lastBackup = lastbackup.Open(config.Data)
-	n.lastChanges = lastbackup.OpenForChangeFiles(config.Data)
+	n.lastChanges = lastbackup.OpenChangeFileTimestamp(config.Data)
 	n.lookForOldData()
 	n.backupFiles = lastbackup.OpenManifest(config.Data)
 	n.runs = lastbackup.OpenUptimeHistory(config.Data)
@@ -202,7 +202,7 @@ func (n *Node) URL() string { return n.public.URL() }
 // AdminAddress returns the address of the admin socket: "unix:<path>", host:port, or "off" if there is none.
 func (n *Node) AdminAddress() string {
 	if n.admin == nil {
-		return AdminOff
+		return AdminSocketDisabled
 	}
 	if addr := n.admin.Addr(); addr.Network() == "unix" {
 		return "unix:" + addr.String()

@@ -96,7 +96,7 @@ func (r *running) await(t *testing.T) {
 // launch is like runNode, but does not wait until the node is ready. It calls prepare before the node runs.
 func launch(t *testing.T, change func(*Config), prepare func(*Node)) *running {
 	t.Helper()
-	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
+	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 	if change != nil {
 		change(&c)
 	}
@@ -280,7 +280,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 func TestStopFinishesRequestsInFlight(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = waitTimeout, testkit.FreeAddress(t) }) // a reserved port
-	conn, err := net.Dial("tcp", n.public.Connections().Addr().String())
+	conn, err := net.Dial("tcp", n.public.Listener().Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -295,7 +295,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 
 	n.stop() // the handler has the request now, and waits for its body
 	for {    // wait until the listener has closed
-		probe, err := net.Dial("tcp", n.public.Connections().Addr().String())
+		probe, err := net.Dial("tcp", n.public.Listener().Addr().String())
 		if err != nil {
 			break
 		}
@@ -335,7 +335,7 @@ func TestSecondNodeCannotOpenLockedDataDirectory(t *testing.T) {
 func TestOpenFailsIfAddressIsInUse(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
-	c := Config{Data: t.TempDir(), HTTP: n.public.Connections().Addr().String(), Admin: AdminOff, Dev: true}
+	c := Config{Data: t.TempDir(), HTTP: n.public.Listener().Addr().String(), Admin: AdminSocketDisabled, Dev: true}
 	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, httpservice.ErrAddressInUse) ||
 		!strings.Contains(err.Error(), c.HTTP) {
 		t.Errorf("got %v, want an error that says which address is in use", err)
@@ -407,7 +407,7 @@ func TestCloseWithoutRun(t *testing.T) {
 
 // When the state can no longer be written, Run returns an error that names the cause. A panic would bury the cause in
 // stack traces.
-func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
+func TestRunReturnsErrorWhenStateBecomesUnwritable(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	n.onStateBroken(errors.New("MANIFEST sync failed"))

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
+func TestRecoveryChangesNothingIfPrecheckFails(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	status := n.current.Load().cluster.Status()
@@ -15,9 +15,9 @@ func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var seen Survivor
+	var seen SurvivorInfo
 	refusal := errors.New("the backups reach further")
-	refuse := func(s Survivor) error {
+	refuse := func(s SurvivorInfo) error {
 		seen = s
 		return refusal
 	}

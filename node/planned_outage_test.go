@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/requestlog"
 )
 
-func TestUnavailableIsLoggedAtInfoDuringStartAndShutdown(t *testing.T) {
+func TestExpectedUnavailabilityIsLoggedAtInfoLevel(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder

@@ -93,7 +93,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 
 // If a node starts on another node's data and its settings also name a different policy, the error names the data's owner. An
 // error about the policy would hide the real mistake.
-func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
+func TestWrongNodeDataErrorTakesPrecedenceOverPolicyMismatch(t *testing.T) {
 	t.Parallel()
 	first := runNode(t, func(c *Config) { c.Name = "n1" })
 	first.stop()

@@ -30,7 +30,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	}
 
 	origin := "" // the name of this registry's log
-	if p := s.store.Log().Published(); p != nil {
+	if p := s.store.Log().CurrentPublication(); p != nil {
 		origin = p.Origin
 	}
 

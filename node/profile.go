@@ -46,14 +46,14 @@ func (n *Node) profile() peerrpc.NodeProfile {
 // configured, because any root file of a zone is equally good. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
-	settings := settingtag.SharedValues(c)
+	settings := settingtag.ClusterWideValues(c)
 
 	// These values are computed, or need special formatting.
 	scrubEvery, _, eraseWithin := c.scrubTimes()
 	settings["scrub-every"] = scrubEvery.String()
 	settings["erase-within"] = eraseWithin.String()
 	settings["log-host"] = c.logHost()
-	settings["zone"] = outbound.Redact(strings.Join(c.Zone, " "))
+	settings["zone"] = outbound.RedactURLsInText(strings.Join(c.Zone, " "))
 	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, lookup.NetworkCreationLimit.String)
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 

@@ -37,13 +37,13 @@ const (
 
 var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$`)
 
-// Reset empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a new
+// ResetData empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a new
 // subdirectory of Config.Data, and returns that subdirectory's path, or "" if the node had no data. Keys and other files are left
 // in place. A node that had data never bootstraps a registry again.
 //
 // If Reset is interrupted, the directory is unusable until Reset is repeated. The error's kind is Unavailable if the node is
 // running.
-func Reset(config Config) (oldData string, err error) {
+func ResetData(config Config) (oldData string, err error) {
 	config, err = config.complete()
 	if err != nil {
 		return "", err
@@ -65,7 +65,7 @@ func Reset(config Config) (oldData string, err error) {
 func resetLocked(config Config) (oldData string, err error) {
 	data := config.Data
 	resumed := checkResetFinished(data) != nil
-	onlyWaited := !resumed && cluster.NeverJoined(config.cluster(nil), data)
+	onlyWaited := !resumed && cluster.HasNeverJoined(config.cluster(nil), data)
 
 	names, err := namesIn(data, movesAtReset)
 	if err != nil {
@@ -95,10 +95,10 @@ func resetLocked(config Config) (oldData string, err error) {
 // movesAtReset reports whether Reset moves this entry of the data directory: the Raft log, a state, or metadata about them.
 func movesAtReset(name string) bool {
 	switch name {
-	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.UptimeHistoryFile:
+	case raftDir, startup.RestoreMarkerFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.UptimeHistoryFile:
 		return true
 	}
-	return fsm.IsManagedName(name)
+	return fsm.IsStateDirEntryName(name)
 }
 
 // moveAside durably moves the named entries of the data directory into a new subdirectory, and returns that subdirectory's path.

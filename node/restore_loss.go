@@ -18,7 +18,7 @@ import (
 
 // restoreLoss queries the witnesses about the previous timeline's log. It returns nil if there is no such log.
 func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.RestoreLoss {
-	former := store.Log().FormerCheckpoints()
+	former := store.Log().EarlierTimelineCheckpoints()
 	if len(former) == 0 {
 		return nil
 	}

@@ -66,7 +66,7 @@ func (n *Node) checkProof(s *session) error {
 	}
 
 	policy := s.store.Policy()
-	published := s.store.Log().Published()
+	published := s.store.Log().CurrentPublication()
 	if policy == nil || published == nil {
 		return errors.New("the registry has published no checkpoint of its log")
 	}
@@ -159,10 +159,10 @@ const outsideRetry = 10 * time.Second
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	checks := n.registryChecks(s)
 	o.Warnings = append(o.Warnings, checks.OperatorMessages(readiness.Warn)...)
-	o.NoWitness = readiness.FindingText(checks.Findings(), wire.CheckNoWitness)
+	o.NoWitness = readiness.FirstFindingText(checks.Findings(), wire.CheckNoWitness)
 
 	switch {
-	case s.store.Log().Published() != nil:
+	case s.store.Log().CurrentPublication() != nil:
 		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
 	case n.logSigner == nil && !n.config.Replica:
 		o.Notes = append(o.Notes, "the registry serves no proofs: set 'checkpoint-key' and 'log-host' on all voters")

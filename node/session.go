@@ -186,7 +186,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 	return api.Config{
 		Settings: n.config.APISettings, Version: n.version, CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
-		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.IsNewTimelinePending, CheckProvable: s.cluster.CheckBackupHold,
+		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.IsNewTimelinePending, CheckProvable: s.cluster.CheckNotBehindBackups,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
 			return cmp.Or(n.witnesses, inZone) // prefer the operator's witnesses file to the root zone's list
@@ -197,7 +197,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		Role:   func() string { return n.role(s) },
 		Voters: func() lookup.Voters {
 			total, lost := s.cluster.UnreachableVoters()
-			return lookup.Voters{Total: total, Lost: lost, Leaderless: s.cluster.Leaderless()}
+			return lookup.Voters{Total: total, Lost: lost, Leaderless: s.cluster.IsLeaderless()}
 		},
 	}
 }
@@ -294,7 +294,7 @@ func (n *Node) endSession(s *session) error {
 	n.sessionEnded.Store(&ended)
 	n.current.Store(nil)
 
-	cut := time.AfterFunc(sessionEndGrace, n.public.Connections().CloseActive) // a stalled client must not block the node
+	cut := time.AfterFunc(sessionEndGrace, n.public.Listener().CloseActiveConnections) // a stalled client must not block the node
 	defer cut.Stop()
 	return s.close()
 }
@@ -311,9 +311,9 @@ func (n *Node) publicHandler() http.Handler {
 
 		switch r.URL.Path {
 		case wire.PathReady, wire.PathMetrics:
-			requestlog.Skip(w) // monitors keep polling while the node waits to join
+			requestlog.SkipLogging(w) // monitors keep polling while the node waits to join
 		default:
-			requestlog.SetReason(w, "not ready")
+			requestlog.SetFailureReason(w, "not ready")
 		}
 
 		why := wire.ProblemOf(n.whyNoSession()).Err() // without the private details
@@ -322,12 +322,12 @@ func (n *Node) publicHandler() http.Handler {
 
 		if r.URL.Path == wire.PathReady && readiness.WantsJSON(r) {
 			checks := readiness.List{readiness.Fail.Check("serving", why)}
-			checks.Report(readiness.Server{Version: n.version}).Write(w, r, readiness.Public)
+			checks.Report(readiness.ServerInfo{Version: n.version}).Write(w, r, readiness.Public)
 			return
 		}
 
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
-		if retryStream := api.EventSourceRetryBody(r, wire.ProblemOf(why)); retryStream != nil {
+		if retryStream := api.BodyForEventSourceReconnect(r, wire.ProblemOf(why)); retryStream != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
 			_, _ = w.Write(retryStream)
 			return

@@ -20,7 +20,7 @@ import (
 func newcomerConfig(t *testing.T) Config {
 	t.Helper()
 	c := Config{
-		Data: filepath.Join(t.TempDir(), "data"), HTTP: "127.0.0.1:0", Admin: AdminOff, MinFree: 1 << 20,
+		Data: filepath.Join(t.TempDir(), "data"), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, MinFree: 1 << 20,
 		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []peerrpc.Peer{{Name: "n1", Address: testkit.FreeAddress(t)}},
 	}
 	c.NodeCert, c.NodeKey, c.NodeCA = newTestAuthority(t).issue("n4")

@@ -30,7 +30,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 		return err
 	}
 	n.ca = authorities
-	n.transport = outbound.NewReloadingTransport(authorities.Value, outbound.NewFailover)
+	n.transport = outbound.NewReloadingTransport(authorities.Value, outbound.NewFailoverTransport)
 
 	if n.config.signs() {
 		n.logSigner, err = openLogSigner(n.config)
@@ -107,7 +107,7 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	// Before the first checkpoint is published, use an empty one, which no witness has cosigned. Its origin (the log's name) is
 	// set only so that witnesses run by the log's own operator are left out.
 	c := proof.Checkpoint{Origin: n.config.logHost()}
-	if p := log.Published(); p != nil {
+	if p := log.CurrentPublication(); p != nil {
 		c = p.Checkpoint
 	}
 	return logsigner.Cosigners(trust, c)
@@ -123,7 +123,7 @@ func (n *Node) witnessMetrics(out metric.Scrape, s *session, status cluster.Stat
 	out.Gauge("dcann_witnesses", "Witnesses and auditors that are configured.", float64(len(cosigners)))
 	for name, cosigned := range cosigners {
 		out.Gauge("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint.",
-			metric.OneIf(cosigned), "witness", strings.ToValidUTF8(name, "?"))
+			metric.BoolToFloat(cosigned), "witness", strings.ToValidUTF8(name, "?"))
 	}
 
 	out.Gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
@@ -133,6 +133,6 @@ func (n *Node) witnessMetrics(out metric.Scrape, s *session, status cluster.Stat
 	if n.checksItself() {
 		out.Gauge("dcann_node_resolvable",
 			"1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses.",
-			metric.OneIf(n.selfCheckError(s) == nil))
+			metric.BoolToFloat(n.selfCheckError(s) == nil))
 	}
 }

@@ -40,7 +40,7 @@ func key(tb testing.TB, name string) testKey {
 	tb.Helper()
 	var k testKey
 	var err error
-	seed := testkit.Seed(name)
+	seed := testkit.KeySeed(name)
 	if strings.HasPrefix(name, "p256") {
 		k.p256, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), seed)
 		check(tb, err)

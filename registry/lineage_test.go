@@ -11,7 +11,7 @@ import (
 
 // A recover can restore keys that a thief has retired, because the record in the recover is compared with the record before the
 // theft. A comparison with the thief's record would force the keys to stay retired.
-func TestRecoverUndoesKeyRetirement(t *testing.T) {
+func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	original := passport(t, "a b")

@@ -8,6 +8,6 @@ import (
 
 // TestMain limits each property test to 25 random cases.
 func TestMain(m *testing.M) {
-	testkit.UseFixedRapidSample(25)
+	testkit.SetDeterministicRapidFlags(25)
 	m.Run()
 }

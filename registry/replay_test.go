@@ -71,7 +71,7 @@ func TestReplayCloneIsIndependent(t *testing.T) {
 }
 
 // Replay.Parse gives the same results as ParseOperation, even for keys that the Replay has cached from earlier operations.
-func TestReplayParseMatchesParseOperation(t *testing.T) {
+func TestKeyCacheDoesNotChangeParsedOperations(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	create := s.mustApply("a", s.draft(Create, passport(t, "a b")))

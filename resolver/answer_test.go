@@ -43,12 +43,12 @@ func TestCachedAnswerInOtherFormatIsRefetched(t *testing.T) {
 		}
 
 		f.rewriteAnswer(f.Vault, `,"v":1`, format) // fails unless the new answer was stored
-		f.node.Fail(registry.Unavailable)
+		f.node.RejectAllRequests(registry.Unavailable)
 		f.wantError(f.Vault, Unreachable, "")
 	}
 }
 
-func TestCachedMoveWithoutTimestampIsOutdated(t *testing.T) {
+func TestCachedAnswerIsOutdatedIfMoveTimeIsMissing(t *testing.T) {
 	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
 	if cached.outdated() {
 		t.Error("a purged source's result is outdated, although it can have no closing times")

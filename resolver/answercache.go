@@ -64,7 +64,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
 	silent, probing := t.ProbeIdleTime(reg.Signers, reg.Nodes)
-	if cacheable && t.Breaker.IsDown(reg.Signers) {
+	if cacheable && t.Breaker.IsCountryDown(reg.Signers) {
 		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, reg); fallback != nil {
 			if !probing {
 				_, _ = c.startFetch(ctx, country, id, reg, q) // this fetch becomes the circuit breaker's probe, if one is due

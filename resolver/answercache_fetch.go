@@ -18,7 +18,7 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	// arrived.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
-		if next := c.fresh.Queued(c.fetchName(country, id, reg, q)); next != nil {
+		if next := c.fresh.QueuedFlight(c.fetchName(country, id, reg, q)); next != nil {
 			return next, nil
 		}
 	}

@@ -73,9 +73,9 @@ func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 	}
 
 	decide := func(subjects []merkle.Key) follow.Verdict {
-		facts := state.table.Facts(subjects...)
+		facts := state.table.SummarizeChanges(subjects...)
 		facts.To = state.proof.Size // the table may have grown beyond that checkpoint
-		return follow.Decide(facts, a.Proof.Size)
+		return follow.DecideIfChanged(facts, a.Proof.Size)
 	}
 	return logChanges{w, state, decide(a.ownSubjects()), decide(a.providerSubjects())}
 }

@@ -41,7 +41,7 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 	}
 
 	d.nodes = []string{server.URL}
-	d.options.Transport = outbound.Failover(transport)
+	d.options.Transport = outbound.WrapWithFailover(transport)
 	d.restart()
 	return dials
 }

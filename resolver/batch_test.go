@@ -44,7 +44,7 @@ func (f *fixture) createBatch() (dids []string) {
 	}
 
 	f.publish()
-	unknown := registry.NewID(rogue.Country, registry.OpIDOf([32]byte{1}))
+	unknown := registry.NewID(rogue.DefaultCountry, registry.OpIDOf([32]byte{1}))
 	return append(slices.Insert(dids, aliceIndex, string(f.Alice)), string(unknown), dids[1], "nonsense")
 }
 
@@ -73,7 +73,7 @@ func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before fu
 
 // editBatchLines serves the view v, and passes the lines of each batch response through the edit function. The "alone" counter
 // counts the requests for single bundles.
-func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
+func editBatchLines(v rogue.Snapshot, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
 			alone.Add(1)
@@ -102,7 +102,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			f.publish()
 		}, `"withheld"`},
 		"a new endpoint": {func(f *fixture, _ *rogue.Registry) {
-			f.MoveVault("https://new.example/")
+			f.SetVaultEndpoint("https://new.example/")
 			f.publish()
 		}, "new.example"},
 		"an erasure": {func(f *fixture, _ *rogue.Registry) {
@@ -110,7 +110,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			f.EraseAlice()
 			f.publish()
 		}, "is erased"},
-		"an outage":   {func(f *fixture, _ *rogue.Registry) { f.node.Fail(registry.Unavailable) }, `"stale":true`},
+		"an outage":   {func(f *fixture, _ *rogue.Registry) { f.node.RejectAllRequests(registry.Unavailable) }, `"stale":true`},
 		"an old seal": {func(f *fixture, _ *rogue.Registry) { f.advance(proof.MaxAge) }, `"stale":true`},
 		"a rollback": {func(f *fixture, backup *rogue.Registry) {
 			f.ReplaceMap(backup)
@@ -121,7 +121,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			f.node.SetHandler(backup.Seal())
 		}, "lie=true"},
 		"a replayed consent": {func(f *fixture, _ *rogue.Registry) {
-			f.RepeatAcceptance()
+			f.ReplayFirstAcceptance()
 			f.publish()
 		}, "logged an outdated statement again"},
 		"a revoked provider": {func(f *fixture, _ *rogue.Registry) {
@@ -336,7 +336,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 
 // The resolver detects a later rollback by the stored number of a record's log entries, so it must store that number before Find
 // returns.
-func TestEntryCountIsStoredBeforeBatchLookupReturns(t *testing.T) {
+func TestBatchLookupSavesRollbackStateBeforeReturning(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	dids := f.createBatch()[:11] // the passports that exist
@@ -345,14 +345,14 @@ func TestEntryCountIsStoredBeforeBatchLookupReturns(t *testing.T) {
 	for _, did := range dids {
 		work.Go(func() {
 			_, err := f.resolver.Find(t.Context(), did, Query{Batch: batch})
-			if count, _ := f.options.Cache.Get(Counts, SubjectKey(rogue.Country, merkle.RecordKey(did))); err != nil || count == nil {
+			if count, _ := f.options.Cache.Get(Counts, SubjectKey(rogue.DefaultCountry, merkle.RecordKey(did))); err != nil || count == nil {
 				t.Errorf("%s: got error %v, cached count %x; want no error, and a count", did, err, count)
 			}
 		})
 	}
 	work.Wait()
 	batch.Close()
-	if !f.resolver.fetcher.transportOf(rogue.Country).Limits.Idle() {
+	if !f.resolver.fetcher.transportOf(rogue.DefaultCountry).Limits.IsIdle() {
 		t.Error("groups are still in memory after Close")
 	}
 }

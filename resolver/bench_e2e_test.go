@@ -55,7 +55,7 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 		Data:      data,
 		Dev:       true,
 		HTTP:      "127.0.0.1:0",
-		Admin:     node.AdminOff,
+		Admin:     node.AdminSocketDisabled,
 		Witnesses: filepath.Join(data, "trust.txt"),
 	}
 
@@ -83,12 +83,12 @@ func BenchmarkResolve(b *testing.B) {
 	owner := testkit.Key()
 	vault := submit(string(rogue.Must(registry.Content{
 		Act:     registry.Create,
-		Country: rogue.Country,
+		Country: rogue.DefaultCountry,
 		Iat:     now,
 		Record: &registry.Record{
 			Kind:         registry.Organisation,
 			Name:         "Vault",
-			Jurisdiction: rogue.Country,
+			Jurisdiction: rogue.DefaultCountry,
 			Roles:        []registry.Role{registry.RoleProvider},
 			Rotation:     []jws.Multikey{owner.Public().Multikey()},
 			Keys:         []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},

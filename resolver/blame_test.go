@@ -58,7 +58,7 @@ func TestConnectionErrorIncludesCauseButNotPassword(t *testing.T) {
 					direct.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return nil, c.dial(ctx) }
 				}
 				d.nodes = []string{"https://user:secret@a", "https://secret@b", "https://user:secret@c"}
-				d.options.Transport = outbound.Failover(direct)
+				d.options.Transport = outbound.WrapWithFailover(direct)
 				d.restart()
 
 				// The last lookup gets its error from the open circuit breaker.

@@ -33,7 +33,7 @@ func TestCacheUpdatesAreAtomic(t *testing.T) {
 
 // The memory cache evicts answers by number, and the disk cache by age. Neither may evict entry counts, which detect a rollback
 // of the registry.
-func TestCacheEvictsAnswersButKeepsEntryCounts(t *testing.T) {
+func TestCacheEvictionPreservesRollbackDetection(t *testing.T) {
 	t.Parallel()
 	memory := NewMemory(1)
 	dir := Dir(t.TempDir())
@@ -65,11 +65,11 @@ func TestLookupFailsIfCacheFileIsTruncated(t *testing.T) {
 
 	// A truncated answer is simply fetched again.
 	alice := merkle.RecordKey(string(f.Alice))
-	rogue.Must(0, os.Truncate(dir.Path(Answers, SubjectKey(rogue.Country, alice)), 100))
+	rogue.Must(0, os.Truncate(dir.Path(Answers, SubjectKey(rogue.DefaultCountry, alice)), 100))
 	f.wantEndpoint(endpoint)
 
 	// A truncated count or checkpoint is an error until the operator removes the file.
-	for _, path := range []string{dir.Path(Counts, SubjectKey(rogue.Country, alice)), dir.Path(Logs, keyOf(f.Origin))} {
+	for _, path := range []string{dir.Path(Counts, SubjectKey(rogue.DefaultCountry, alice)), dir.Path(Logs, keyOf(f.Origin))} {
 		f.advance(DefaultRefresh)
 		rogue.Must(0, os.Truncate(path, 0))
 		f.wantError(f.Alice, CacheFailed, filepath.Base(path))

@@ -115,7 +115,7 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 // only leaves that are still in the table. Rechecking a whole country is slow, so the caller can start with these subjects, which
 // are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
-	from := max(after, f.proof.Size-limit, f.table.Facts().From)
+	from := max(after, f.proof.Size-limit, f.table.SummarizeChanges().From)
 	if after == 0 || from >= f.proof.Size {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	}
 
 	end := state.position
-	facts := state.table.Facts() // read first, so that state.contradicts sees every leaf that these facts cover
+	facts := state.table.SummarizeChanges() // read first, so that state.contradicts sees every leaf that these facts cover
 	if pos.Log != end.Log || state.contradicts(pos) {
 		if pos.Content.UnixSeconds() > end.Content.UnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
 			return notYetKnown
@@ -156,7 +156,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 
 	last := pos.Size - 1 // this leaf shows whether pos is on the same branch of the log
 	switch {
-	case follow.Decide(facts, pos.Size) == follow.Unknown: // a later leaf may affect every answer
+	case follow.DecideIfChanged(facts, pos.Size) == follow.Unknown: // a later leaf may affect every answer
 		return lostTrack
 	case last >= facts.From:
 		return inTable

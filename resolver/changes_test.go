@@ -35,38 +35,38 @@ func (d *distant) watchOfAlice(after Cursor) []string {
 }
 
 func tokenOfRecord(id registry.ID) string {
-	return tokenOf(rogue.Country, follow.ShortKeyOf(merkle.RecordKey(string(id))))
+	return tokenOf(rogue.DefaultCountry, follow.ShortKeyOf(merkle.RecordKey(string(id))))
 }
 
 func TestChangeFeedWaitsForWatchedChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		first, cursor := d.changes(Cursor{})
 		watch := d.watchOfAlice(cursor)
-		if !slices.Equal(first.Recheck, []registry.Country{rogue.Country}) || len(watch) != 3 {
+		if !slices.Equal(first.Recheck, []registry.Country{rogue.DefaultCountry}) || len(watch) != 3 {
 			d.Fatalf("without a cursor: got %+v and the tokens %q, want a recheck and three tokens", first, watch)
 		}
 
 		var idle wire.Changes
-		if took := d.measure(func() { idle, _ = d.changes(cursor) }).took; took != wire.MaxWait || idle.AsOf[rogue.Country] == 0 {
+		if took := d.measure(func() { idle, _ = d.changes(cursor) }).took; took != wire.MaxWait || idle.AsOf[rogue.DefaultCountry] == 0 {
 			d.Errorf("without news: got %+v after %s, want the last time after the whole wait", idle, took)
 		}
 
 		for name, change := range map[string]func(){
-			"the record": d.UpdateAlice, "its strand": func() { d.SetAcceptance(false) }, "its provider": func() { d.MoveVault("https://new.example/") },
+			"the record": d.UpdateAlice, "its strand": func() { d.SetAcceptance(false) }, "its provider": func() { d.SetVaultEndpoint("https://new.example/") },
 		} {
 			change()
 			v := d.publish()
 			var got wire.Changes
 			took := d.measure(func() { got, cursor = d.changes(cursor) }).took
 			if took > onePoll || len(got.Changed) != 1 || !slices.Contains(watch, got.Changed[0]) || got.Recheck != nil ||
-				got.AsOf[rogue.Country].Millis() != v.SealWithProof().Seal.Time {
+				got.AsOf[rogue.DefaultCountry].Millis() != v.SealAndProof().Seal.Time {
 				d.Errorf("%s: got %+v after %s, want one of %q within a poll", name, got, took, watch)
 			}
 		}
 	})
 }
 
-func TestChangeFeedResumesInPagesAfterRestart(t *testing.T) {
+func TestChangeFeedPaginationAfterRestart(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		d.resolver.Close()
@@ -87,7 +87,7 @@ func TestChangeFeedResumesInPagesAfterRestart(t *testing.T) {
 
 // A response that demands a recheck still lists the known changes. Otherwise the caller would notice a key that was removed at
 // the same moment only after rechecking all its results.
-func TestRecheckResponseStillIncludesKnownChanges(t *testing.T) {
+func TestChangeFeedIncludesChangesWhenRequestingRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}
@@ -168,7 +168,7 @@ func TestChangeFeedDoesNotAdvanceIfNodeOmitsLeaf(t *testing.T) {
 			respondWith(wire.TypeTile, string(tile))(w, r)
 		}), v))
 
-		if got, _ := d.changes(cursor); got.Cursor != before.Cursor || got.AsOf[rogue.Country] != before.AsOf[rogue.Country] {
+		if got, _ := d.changes(cursor); got.Cursor != before.Cursor || got.AsOf[rogue.DefaultCountry] != before.AsOf[rogue.DefaultCountry] {
 			d.Errorf("got %+v, want the time and cursor of %+v", got, before)
 		}
 	})
@@ -201,7 +201,7 @@ func TestOnlyListedCountriesAreFollowed(t *testing.T) {
 			d.Errorf("a result from a country that is not followed has the tokens %q", watch)
 		}
 
-		listed.Store([]registry.Country{rogue.Country})
+		listed.Store([]registry.Country{rogue.DefaultCountry})
 		if got, _ := d.changes(cursor); len(got.Recheck) != 1 {
 			d.Errorf("got %+v, want a recheck of the new country", got)
 		}
@@ -267,7 +267,7 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 // A resolver is stuck if it has verified a branch of the log that a rollback then discards: it cannot follow the new branch. When
 // it receives a cursor from the new branch, it must wait. If it demanded a recheck instead, a caller that alternates between
 // resolvers would recheck forever.
-func TestStuckResolverDoesNotDemandRecheck(t *testing.T) {
+func TestResolverOnDiscardedBranchDoesNotRequestRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
 		d.AppendFillerLeaves(50)
@@ -315,7 +315,7 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 	}
 
 	whileFollowing(t, func(d *distant) {
-		if got, _ := d.changes(Cursor{map[registry.Country]logPosition{rogue.Country: old}}); got.Recheck != nil {
+		if got, _ := d.changes(Cursor{map[registry.Country]logPosition{rogue.DefaultCountry: old}}); got.Recheck != nil {
 			d.Errorf("a cursor from the future: got %+v, want no recheck", got)
 		}
 
@@ -325,9 +325,9 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 		// A cursor without a fingerprint holds a proof's time, which may be a witness's timestamp in whole seconds. If that time
 		// is much earlier than expected, the cursor is from a lost branch.
 		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
-			pos := cursor.positions[rogue.Country]
-			pos.Content = follow.Fingerprint(first.AsOf[rogue.Country].Millis().Time().Add(-earlier).UnixMilli())
-			got, next := d.changes(Cursor{map[registry.Country]logPosition{rogue.Country: pos}})
+			pos := cursor.positions[rogue.DefaultCountry]
+			pos.Content = follow.LogFingerprint(first.AsOf[rogue.DefaultCountry].Millis().Time().Add(-earlier).UnixMilli())
+			got, next := d.changes(Cursor{map[registry.Country]logPosition{rogue.DefaultCountry: pos}})
 			if len(got.Recheck) != rechecks || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
 				d.Errorf("%s earlier: got %+v, want Alice and %d rechecks", earlier, got, rechecks)
 			}
@@ -411,7 +411,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 
 // A new server may start following a country late, because it has no root zone yet. Results that were cached shortly before the
 // following began must still get Watch tokens.
-func TestFollowingCountryAddsWatchTokensToResults(t *testing.T) {
+func TestResultsGetWatchTokensOnceCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})
@@ -419,7 +419,7 @@ func TestFollowingCountryAddsWatchTokensToResults(t *testing.T) {
 		d.restart()
 		d.mustResolve(d.Alice)
 
-		listed.Store([]registry.Country{rogue.Country})
+		listed.Store([]registry.Country{rogue.DefaultCountry})
 		time.Sleep(pollEvery / 10)
 		if len(d.resolver.FollowLag()) != 1 {
 			d.Error("the first listed country is not followed at once")

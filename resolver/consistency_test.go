@@ -100,7 +100,7 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.wantError(f.Alice, Unverifiable, "rewritten")
 
 		f.ReplaceMap(withdrawn)
-		f.RepeatAcceptance()
+		f.ReplayFirstAcceptance()
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "logged an outdated statement again")
 
@@ -173,10 +173,10 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 
 	// The first witness is down. If the second returns another log's checkpoint, that is no evidence against this log. If it
 	// claims to have no checkpoint, the check does not pass.
-	one.Fail(registry.Unavailable)
+	one.RejectAllRequests(registry.Unavailable)
 	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")
-	two.Fail(registry.NotFound)
+	two.RejectAllRequests(registry.NotFound)
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 
 	// One consistent checkpoint is enough, and only the first lookup needs it.
@@ -185,7 +185,7 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	f.AppendFillerLeaves(5)
 	f.publish()
 	f.mustResolve(f.Alice)
-	one.Fail(registry.Unavailable)
+	one.RejectAllRequests(registry.Unavailable)
 	f.publish()
 	f.mustResolve(f.Vault)
 
@@ -256,7 +256,7 @@ func TestConcurrentLookupsNeverReturnOlderVersion(t *testing.T) {
 
 		for i := range 6 {
 			f.UpdateAlice()
-			f.MoveVault(fmt.Sprintf("https://v%d.example/", i))
+			f.SetVaultEndpoint(fmt.Sprintf("https://v%d.example/", i))
 			f.publish()
 			<-tried
 		}

@@ -184,7 +184,7 @@ func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	}
 }
 
-func TestTimeoutErrorIncludesLimitAndSetting(t *testing.T) {
+func TestTimeoutErrorMentionsRelevantSetting(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
 	testkit.InVirtualTime(t, func(t *testing.T) {

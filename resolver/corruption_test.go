@@ -30,18 +30,18 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 	}{
 		"half a checkpoint":       {shelf: Logs, key: keyOf(origin), damage: cut},
 		"a checkpoint's size":     {shelf: Logs, key: keyOf(origin), damage: replace(origin+`\n`, origin+`\n9`)},
-		"half of the present log": {shelf: Logs, key: keyOf(string(rogue.Country)), damage: cut},
+		"half of the present log": {shelf: Logs, key: keyOf(string(rogue.DefaultCountry)), damage: cut},
 		"a letter of the present log": {
 			shelf:  Logs,
-			key:    keyOf(string(rogue.Country)),
+			key:    keyOf(string(rogue.DefaultCountry)),
 			damage: replace(`"origin":"`, `"origin":"x`),
 		},
 		// The next two files do not exist in a healthy cache, so the cut function creates them as empty files.
-		"empty removed keys": {shelf: Logs, key: keyOf(string(rogue.Country) + "\nremoved"), damage: cut},
+		"empty removed keys": {shelf: Logs, key: keyOf(string(rogue.DefaultCountry) + "\nremoved"), damage: cut},
 		"empty evidence":     {shelf: Evidence, key: EvidenceKey(origin, audit.Fork), damage: cut},
 		"half of the policy's count": {
 			shelf:  Counts,
-			key:    SubjectKey(rogue.Country, merkle.PolicyKey(string(rogue.Country))),
+			key:    SubjectKey(rogue.DefaultCountry, merkle.PolicyKey(string(rogue.DefaultCountry))),
 			damage: cut,
 		},
 	} {
@@ -79,7 +79,7 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 
 // The cache stores the country that a passport has moved to. If the resolver ignored a corrupt value there, it would trust the
 // old country's response again.
-func TestLookupFailsIfCachedCountryIsCorrupt(t *testing.T) {
+func TestLookupFailsIfCachedHomeCountryIsCorrupt(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
 	f := newFixture(t, dir)

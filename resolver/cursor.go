@@ -23,7 +23,7 @@ type Cursor struct {
 type logPosition struct {
 	Log     logIdentity
 	Size    int64
-	Content follow.Fingerprint // fingerprint of the log at Size; its timestamp orders positions in different logs
+	Content follow.LogFingerprint // fingerprint of the log at Size; its timestamp orders positions in different logs
 }
 
 // logIdentity is a hash of a log's origin, and of the keys and root zone that verify the log. If it changes, any answer may have

@@ -82,7 +82,7 @@ func (d *distant) serve(host string, h http.Handler) {
 }
 
 // publish makes the node serve the registry's current state, and returns that view.
-func (d *distant) publish() rogue.View {
+func (d *distant) publish() rogue.Snapshot {
 	v := d.Seal()
 	d.serve("node", withConsistencyProof(v))
 	return v
@@ -90,7 +90,7 @@ func (d *distant) publish() rogue.View {
 
 // withConsistencyProof serves v like a node of this release, which adds a consistency proof header. A plain View behaves like a
 // node of an earlier release.
-func withConsistencyProof(v rogue.View) http.HandlerFunc {
+func withConsistencyProof(v rogue.Snapshot) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {
 			cp := wire.ConsistencyProof{Size: v.Size, Root: v.Root, From: rogue.Must(v.Prefix(known, v))}

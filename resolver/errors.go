@@ -77,7 +77,7 @@ func (e *Error) Unwrap() error { return e.Kind }
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As reach the error's cause, for use within this module. It matches no other target.
-func (e *Error) As(target any) bool { return cause.As(e.cause, target) }
+func (e *Error) As(target any) bool { return cause.MatchAsTarget(e.cause, target) }
 
 // refusals maps each Kind to the registry.Kind that a server reports for it.
 var refusals = map[Kind]registry.Kind{
@@ -109,7 +109,7 @@ func (e *Error) Refusal() *registry.Error {
 
 // errorf returns an *Error. Like classify, it removes the credentials from any URL in the message.
 func errorf(k Kind, format string, args ...any) *Error {
-	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...)), cause: cause.FromFormatArgs(args...)}
+	return &Error{Kind: k, Detail: outbound.RedactURLsInText(fmt.Sprintf(format, args...)), cause: cause.FromFormatArgs(args...)}
 }
 
 // classify converts an error from a lower-level package to an *Error. A node's claim that a record is unknown or gone has no
@@ -119,7 +119,7 @@ func classify(err error) *Error {
 		return e
 	}
 
-	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.FromFormatArgs(err)}
+	e := &Error{Kind: Unverifiable, Detail: outbound.RedactURLsInText(err.Error()), cause: cause.FromFormatArgs(err)}
 	e.Lie, _ = errors.AsType[*audit.MisbehaviourError](err)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok {
 		e.RequestID = refusal.RequestID

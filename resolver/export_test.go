@@ -21,7 +21,7 @@ func (r *Resolver) LeakedResources() (all []string) {
 		all = append(all, fmt.Sprint(n, " fetches"))
 	}
 	for country, state := range r.fetcher.countries.all() {
-		if !state.transport.Limits.Idle() {
+		if !state.transport.Limits.IsIdle() {
 			all = append(all, "slots of "+string(country))
 		}
 		if state.proved.steps.Len() > 0 && r.fetcher.followers.of(country) == nil {

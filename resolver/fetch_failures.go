@@ -76,7 +76,7 @@ func breakerFailure(e *Error, began time.Time, throttled bool) (failure transpor
 	}
 
 	// Callers that resolve other records also get this error, so it must not name the record.
-	suffix := errtext.CauseSuffix(e)
+	suffix := errtext.PublicCauseSuffix(e)
 	if e.rateLimited {
 		suffix = ": " + rateLimitCause
 	}
@@ -89,7 +89,7 @@ func breakerFailure(e *Error, began time.Time, throttled bool) (failure transpor
 
 // admissionError converts an error from Breaker.Admit to an *Error.
 func admissionError(country registry.Country, err error) *Error {
-	r, rejected := errors.AsType[*transport.Rejection](err)
+	r, rejected := errors.AsType[*transport.BreakerRejectionError](err)
 	if !rejected {
 		return timeoutError(country)
 	}
@@ -116,7 +116,7 @@ func (f *fetcher) unfinishedError(country registry.Country, reg Registry) *Error
 			return timeoutf("cannot get a proof from country %s in time, because %s", country, rateLimitCause)
 		}
 		if err := node.DNSOrProxyError(); err != nil {
-			return timeoutf("cannot reach country %s in time, because %v%s", country, outbound.DNSOrProxyFailure(err), errtext.CauseSuffix(err))
+			return timeoutf("cannot reach country %s in time, because %v%s", country, outbound.ClassifyDNSOrProxyError(err), errtext.PublicCauseSuffix(err))
 		}
 	}
 	return timeoutError(country)

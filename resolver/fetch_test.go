@@ -266,7 +266,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 }
 
 // After a response without a proof, that record is not fetched again for transport.MinBackoff. Other records are unaffected.
-func TestInvalidResponseBacksOffOnlyItsRecord(t *testing.T) {
+func TestBackoffIsPerRecordAfterInvalidResponse(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
@@ -307,7 +307,7 @@ func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
 	})
 }
 
-func TestPolicyRollbackAndProofFromWrongCountryAreRejected(t *testing.T) {
+func TestProofChecksArePerCountry(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
 

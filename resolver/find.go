@@ -292,9 +292,9 @@ func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry
 }
 
 // history returns the fields of an answer that package rollback needs to check moves.
-func (a *answer) history() rollback.History {
+func (a *answer) history() rollback.MoveHistory {
 	_, timeline := proof.SplitOrigin(a.Proof.Origin)
-	return rollback.History{Country: a.country, TimelineNumber: timeline, Head: a.Head,
+	return rollback.MoveHistory{Country: a.country, TimelineNumber: timeline, Head: a.Head,
 		Openings: a.Openings, ClosedIn: a.ClosedIn, ClosedAt: a.ClosedAt, Transfers: a.Transfers}
 }
 

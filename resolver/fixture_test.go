@@ -64,7 +64,7 @@ func (f *fixture) restart(first ...string) {
 }
 
 // publish makes the node serve the registry's current state, and returns that view.
-func (f *fixture) publish() rogue.View {
+func (f *fixture) publish() rogue.Snapshot {
 	v := f.Seal()
 	f.node.SetHandler(v)
 	return v
@@ -122,7 +122,7 @@ func (f *fixture) addWitness(name string) (*witness.Cosigner, *rogue.Node) {
 	c := rogue.Must(witness.NewCosigner(name+".example", testkit.Key()))
 	n := newNode(f.T)
 	f.trustFile = fmt.Sprintf("witness %s %s %s\n%s", name, c.Key(), n.URL, f.trustFile)
-	n.Fail(registry.NotFound)
+	n.RejectAllRequests(registry.NotFound)
 	f.restart()
 	return c, n
 }

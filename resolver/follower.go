@@ -18,7 +18,7 @@ import (
 
 const (
 	pollEvery       = 2 * time.Second
-	followedLeaves  = 1 << 20       // the maximum number of leaves in a country's follow.Table
+	followedLeaves  = 1 << 20       // the maximum number of leaves in a country's follow.LastChangeTable
 	backfillTimeout = 2 * pollEvery // timeout of one backfill step, which delays the next poll
 	backfillPause   = time.Minute   // backoff after a failed backfill
 
@@ -44,10 +44,10 @@ type follower struct {
 
 // followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
 type followed struct {
-	table *follow.Table    // nil before the first poll
-	reg   Registry         // the trusted keys that verified the table
-	head  proof.Checkpoint // the newest verified checkpoint
-	end   merkle.Log       // the log up to the last leaf read; behind head while the follower catches up
+	table *follow.LastChangeTable // nil before the first poll
+	reg   Registry                // the trusted keys that verified the table
+	head  proof.Checkpoint        // the newest verified checkpoint
+	end   merkle.Log              // the log up to the last leaf read; behind head while the follower catches up
 
 	proof            Proof       // describes the newest checkpoint whose leaves are all verified
 	position         logPosition // the same checkpoint, as a cursor position
@@ -152,11 +152,11 @@ func (w *follower) poll(ctx context.Context) *Error {
 
 	w.fetcher.transportOf(w.country).Breaker.ReportSuccess(reg.Signers)
 	if !last.continuesAt(found.checkpoint, reg.trustVersion()) {
-		next = followed{table: follow.NewTable(followedLeaves), reg: reg, polled: last.polled}
+		next = followed{table: follow.NewLastChangeTable(followedLeaves), reg: reg, polled: last.polled}
 	}
 	w.add(next.table, found.leaves)
 	next.head = found.checkpoint
-	next.end = found.leaves.End()
+	next.end = found.leaves.LogAtEnd()
 	next.unverifiedLeaves = next.end.Size() < next.head.Size
 	if !next.unverifiedLeaves {
 		next.proof = found.proof
@@ -180,7 +180,7 @@ func (w *follower) publish(state *followed) {
 	w.fetcher.followers.announce()
 }
 
-func (w *follower) add(table *follow.Table, leaves follow.VerifiedRange) {
+func (w *follower) add(table *follow.LastChangeTable, leaves follow.VerifiedRange) {
 	table.Add(leaves)
 	for _, subject := range leaves.ErasedSubjects() {
 		w.erased(subject)
@@ -205,7 +205,7 @@ func (w *follower) want(position int64) {
 func (w *follower) backfill(ctx context.Context) *Error {
 	state := w.state.Load()
 	wanted := w.wanted.Load()
-	to := state.table.Facts().From
+	to := state.table.SummarizeChanges().From
 	step := w.backfillStep
 	from := max(wanted, to-int64(step), state.table.OldestKeptPosition())
 	if wanted == 0 || from >= to {

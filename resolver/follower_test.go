@@ -27,7 +27,7 @@ const onePoll = pollEvery + 4*roundTrip
 // would have expired if the log were not followed.
 func whileFollowing(t *testing.T, test func(*distant)) {
 	atDistance(t, func(d *distant) {
-		d.options.Follow = []registry.Country{rogue.Country}
+		d.options.Follow = []registry.Country{rogue.DefaultCountry}
 		d.options.Now = func() time.Time { return time.Now().Add(time.Duration(d.ahead.Load())) }
 		d.restart()
 		d.wantEndpoint(endpoint)
@@ -37,7 +37,7 @@ func whileFollowing(t *testing.T, test func(*distant)) {
 }
 
 // skip advances the clocks without running the polls in between. It then publishes the log, and waits for one poll.
-func (d *distant) skip(later time.Duration) rogue.View {
+func (d *distant) skip(later time.Duration) rogue.Snapshot {
 	d.advance(later)
 	v := d.publish()
 	time.Sleep(onePoll)
@@ -49,14 +49,14 @@ func (d *distant) fetchesAlice() bool {
 	return d.measure(func() { d.mustResolve(d.Alice) }).count(string(d.Alice)) > 0
 }
 
-func (d *distant) wantProofOf(v rogue.View, stale bool) {
+func (d *distant) wantProofOf(v rogue.Snapshot, stale bool) {
 	d.Helper()
-	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.SealWithProof().Seal.Time || p.Stale != stale {
+	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.SealAndProof().Seal.Time || p.Stale != stale {
 		d.Errorf("got the proof %+v, want that of size %d, stale: %t", p, v.Size, stale)
 	}
 }
 
-func TestFollowingLogExtendsTTLUpToOneDay(t *testing.T) {
+func TestCacheTTLIsExtendedWhileLogIsFollowed(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.AppendFillerLeaves(2 * tileWidth)
 		v := d.skip(17 * time.Hour)
@@ -95,15 +95,15 @@ func TestErasureInFollowedLogDeletesCachedAnswer(t *testing.T) {
 		d.DeactivateAlice()
 		d.EraseAlice()
 		d.skip(0)
-		if d.resolver.store.forCountry(rogue.Country, nil).rawAnswer(d.Alice) != nil {
+		if d.resolver.store.forCountry(rogue.DefaultCountry, nil).rawAnswer(d.Alice) != nil {
 			d.Error("the cache still has the erased passport")
 		}
 	})
 }
 
-func TestProviderChangeRefetchesOnlyTheProvider(t *testing.T) {
+func TestPassportIsNotRefetchedWhenProviderChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
-		d.MoveVault("https://new.example/")
+		d.SetVaultEndpoint("https://new.example/")
 		last := d.skip(0)
 		got := d.measure(func() {
 			d.wantEndpoint("https://new.example/s/8f3c/")
@@ -174,13 +174,13 @@ func TestTamperedLogDoesNotExtendCacheTTL(t *testing.T) {
 
 				time.Sleep(10 * time.Second)
 				d.wantProofOf(verified, true)
-				if lag := d.resolver.FollowLag()[rogue.Country]; lag < 10*time.Second {
+				if lag := d.resolver.FollowLag()[rogue.DefaultCountry]; lag < 10*time.Second {
 					d.Errorf("got a lag of %s, want at least 10s", lag)
 				}
 
 				d.skip(0)
 				d.wantEndpoint(string(registry.Withdrawn))
-				if lag := d.resolver.FollowLag()[rogue.Country]; lag > onePoll {
+				if lag := d.resolver.FollowLag()[rogue.DefaultCountry]; lag > onePoll {
 					d.Errorf("after the fault: got a lag of %s", lag)
 				}
 			})
@@ -241,8 +241,8 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 		d.advance(time.Hour)
 		v := d.publish()
 
-		for d.resolver.FollowLag()[rogue.Country] > onePoll {
-			if d.resolver.answers.hasUnexpired(rogue.Country, d.Vault) {
+		for d.resolver.FollowLag()[rogue.DefaultCountry] > onePoll {
+			if d.resolver.answers.hasUnexpired(rogue.DefaultCountry, d.Vault) {
 				d.Fatal("an answer was extended before all leaves were read")
 			}
 			time.Sleep(roundTrip / 7)
@@ -254,14 +254,14 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 	})
 }
 
-func TestFollowLagGrowsWhileNodeServesOldCheckpoint(t *testing.T) {
+func TestReportedLagGrowsWhileNodeServesOldCheckpoint(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		frozen := d.skip(0)
 		d.serve("node", routeIf(asksFor(d.Vault), withConsistencyProof(d.Seal()), frozen))
 		d.mustResolve(d.Vault)
 
 		time.Sleep(10 * time.Second)
-		if lag := d.resolver.FollowLag()[rogue.Country]; lag < 10*time.Second {
+		if lag := d.resolver.FollowLag()[rogue.DefaultCountry]; lag < 10*time.Second {
 			d.Errorf("got a lag of %s, although a later checkpoint has been known for 10s", lag)
 		}
 	})

@@ -26,7 +26,7 @@ func newStaleFixture(t *testing.T) *fixture {
 // servedInOutage takes the node down, and returns how the record is then served: "fresh", "stale" or "not at all".
 func (f *fixture) servedInOutage(id registry.ID) string {
 	f.Helper()
-	f.node.Fail(registry.Unavailable)
+	f.node.RejectAllRequests(registry.Unavailable)
 	r, err := f.resolver.Resolve(f.Context(), string(id))
 	switch {
 	case errors.Is(err, Unreachable):
@@ -46,7 +46,7 @@ func (f *fixture) wantInOutage(id registry.ID, want string) {
 	}
 }
 
-func TestMaxAgeIsStrictForSuspendedOrRevokedOrganisation(t *testing.T) {
+func TestInactiveOrganisationIsNotServedBeyondMaxAge(t *testing.T) {
 	for status, afterMaxAge := range map[registry.OrgStatus]string{
 		registry.OrgActive: "stale", registry.OrgSuspended: "not at all", registry.OrgRevoked: "not at all",
 	} {
@@ -66,10 +66,10 @@ func TestMaxAgeIsStrictForSuspendedOrRevokedOrganisation(t *testing.T) {
 
 // After one restore, a cached answer is served only as stale. After a second, it is not served at all. The trust file names all
 // logs from the start, so that it never changes.
-func TestCachedAnswerDegradesWithEachRestore(t *testing.T) {
+func TestCachedAnswerAfterRepeatedRestores(t *testing.T) {
 	f := newStaleFixture(t)
-	first := f.Restore(f.Registry)
-	second := first.Restore(first)
+	first := f.RestoreFromBackup(f.Registry)
+	second := first.RestoreFromBackup(first)
 	f.trustFile += "log " + first.VerifierKey() + "\nlog " + second.VerifierKey() + "\n"
 	f.restart()
 	f.mustResolve(f.Alice)
@@ -77,12 +77,12 @@ func TestCachedAnswerDegradesWithEachRestore(t *testing.T) {
 
 	for i, restored := range []*rogue.Registry{first, second} {
 		f.node.SetHandler(restored.Seal())
-		f.wantFreshError(unknownID(rogue.Country, i), Absent, "") // makes the resolver see the new log
+		f.wantFreshError(unknownID(rogue.DefaultCountry, i), Absent, "") // makes the resolver see the new log
 		f.wantInOutage(f.Alice, []string{"stale", "not at all"}[i])
 	}
 }
 
-func TestRootZoneMismatchMakesCachedAnswerStaleOrUnusable(t *testing.T) {
+func TestCachedAnswerAfterRootZoneMismatch(t *testing.T) {
 	version := func(n int64, hash string) registry.ZoneVersion {
 		role := registry.RoleVersion{Version: n, SHA256: strings.Repeat(hash, 64)}
 		return registry.ZoneVersion{Root: role, Targets: role}
@@ -100,7 +100,7 @@ func TestRootZoneMismatchMakesCachedAnswerStaleOrUnusable(t *testing.T) {
 
 			f.AppendZoneVersion(logged)
 			f.publish()
-			_, _, _ = f.resolver.Inspect(f.Context(), rogue.Country) // the resolver sees the zone, and evicts no answer
+			_, _, _ = f.resolver.Inspect(f.Context(), rogue.DefaultCountry) // the resolver sees the zone, and evicts no answer
 			f.wantInOutage(f.Alice, want)
 		})
 	}

@@ -51,7 +51,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	f.advance(DefaultRefresh)
 	f.UpdateAlice()
 	f.SetAcceptance(false)
-	f.MoveVault("https://new.example/")
+	f.SetVaultEndpoint("https://new.example/")
 	f.publish()
 	f.mustResolve(f.Alice)
 
@@ -65,7 +65,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	for writes := proved; writes <= len(j.writes); writes++ {
 		f.options.Cache = j.after(writes)
 		f.restart()
-		f.node.Fail(registry.Unavailable)
+		f.node.RejectAllRequests(registry.Unavailable)
 		f.mustResolve(f.Vault)
 		r := f.mustResolve(f.Alice)
 		if !r.Proof.Stale || r.Seq < seen {
@@ -93,7 +93,7 @@ func TestAnyKindOfLookupRefreshesCachedAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	wantCached := func(after string, seq uint64) {
-		f.node.Fail(registry.Unavailable)
+		f.node.RejectAllRequests(registry.Unavailable)
 		f.advance(DefaultRefresh)
 		if r, err := f.resolver.Resolve(t.Context(), string(f.Alice)); err != nil || r.Seq != seq {
 			t.Errorf("outage after %s: got %+v, %v; want the cached seq %d", after, r, err, seq)
@@ -116,7 +116,7 @@ func TestAnyKindOfLookupRefreshesCachedAnswer(t *testing.T) {
 
 // holdRequest makes the node serve v, but block the request for the given record. It returns two functions: the first waits until
 // that request arrives, and the second unblocks it. All later requests go to the "others" handler.
-func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
+func (f *fixture) holdRequest(id registry.ID, v rogue.Snapshot, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
 	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, string(id)) {
@@ -174,7 +174,7 @@ func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 	f := newFixture(t, nil)
 	signers := func() Registry {
 		f.restart()
-		return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.Country))
+		return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.DefaultCountry))
 	}
 
 	breaker := transport.NewCountry(time.Now).Breaker

@@ -27,7 +27,7 @@ func (d *distant) witnessed(witnesses ...http.Handler) {
 	d.restart()
 }
 
-func witnessOf(v rogue.View) http.Handler { return respondWith(wire.TypeCheckpoint, v.Note) }
+func witnessOf(v rogue.Snapshot) http.Handler { return respondWith(wire.TypeCheckpoint, v.Note) }
 
 // changing returns a handler that passes requests sent at the current virtual instant to the first handler, and all later
 // requests to the second.
@@ -59,7 +59,7 @@ func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 		"it stays behind":                       {behind, behind, 3, 5},
 	} {
 		withAndWithoutZone(t, name, func(d *distant) {
-			views := []rogue.View{d.Seal(), d.Seal(), d.Seal()}
+			views := []rogue.Snapshot{d.Seal(), d.Seal(), d.Seal()}
 			d.serve("node", changing(views[same], withConsistencyProof(d.Seal())))
 			d.witnessed(changing(witnessOf(views[c.first]), witnessOf(views[c.then])))
 
@@ -110,7 +110,7 @@ func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 
 // The first witness is behind, so both witnesses are queried again, and both fail. The lookup still succeeds, because the second
 // witness's earlier response matched the node's checkpoint.
-func TestWitnessConfirmationSurvivesItsLaterFailure(t *testing.T) {
+func TestLookupSucceedsIfWitnessFailsAfterConfirming(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
 		d.witnessed(changing(witnessOf(d.Seal()), down), changing(witnessOf(d.publish()), down))
@@ -195,7 +195,7 @@ func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 
 // showFork makes the node serve a fork. It returns the last common view, and the public branch. The argument says how many more
 // leaves the public branch has than the node's branch.
-func (d *distant) showFork(more int) (common, public rogue.View) {
+func (d *distant) showFork(more int) (common, public rogue.Snapshot) {
 	common = d.Seal()
 	other := d.Fork()
 	other.AppendFillerLeaves(3 + more)
@@ -211,7 +211,7 @@ func refusing(kind registry.Kind) http.HandlerFunc {
 func (d *distant) wantNothingCached() {
 	d.Helper()
 	time.Sleep(GenerousTimeout) // the shared steps outlive a lookup
-	if d.resolver.store.forCountry(rogue.Country, nil).rawAnswer(d.Alice) != nil {
+	if d.resolver.store.forCountry(rogue.DefaultCountry, nil).rawAnswer(d.Alice) != nil {
 		d.Error("the passport is cached")
 	}
 	if _, ok := d.resolver.fetcher.historyCache.shared.GetIfPresent(merkle.RecordKey(string(d.Vault))); ok {

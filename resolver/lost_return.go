@@ -16,7 +16,7 @@ import (
 // checkMoves checks that a's history extends the source registries' histories. If a restore has lost a move abroad and the
 // return, it checks that the holder has signed the record again.
 func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer, q Query) error {
-	var histories []rollback.History
+	var histories []rollback.MoveHistory
 	for _, source := range sources {
 		histories = append(histories, source.history())
 	}
@@ -51,7 +51,7 @@ func (r *Resolver) markAbroad(a *answer, sources []*answer) (since []byte, _ err
 		if err != nil {
 			return nil, err
 		}
-		if mark, ok := marks[0].ForDestination(); ok {
+		if mark, ok := marks[0].ForDestinationCountry(); ok {
 			return sinceOf(a.country, mark), nil
 		}
 	}

@@ -53,7 +53,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 		return errorf(CacheFailed, "Query.Since: %v", err)
 	}
 
-	if !rollback.MarkApplies(mark, a.Epoch) {
+	if !rollback.IsMarkApplicable(mark, a.Epoch) {
 		return nil
 	}
 	return lostError(id, mark.Check(a.Record(id)))
@@ -103,7 +103,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	if err != nil {
 		return none, err
 	}
-	abroad, _ := marks[0].ForDestination()
+	abroad, _ := marks[0].ForDestinationCountry()
 	return abroad, nil
 }
 

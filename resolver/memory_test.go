@@ -29,7 +29,7 @@ func NewTypicalPassport(provider registry.ID) (*registry.Operation, registry.Dis
 	}))
 	return rogue.Must(registry.Content{
 		Act:     registry.Create,
-		Country: rogue.Country,
+		Country: rogue.DefaultCountry,
 		Iat:     time.Now().Unix(),
 		Record: &registry.Record{
 			Kind:     registry.Passport,

@@ -20,14 +20,14 @@ import (
 
 // newAuditedFixture returns a fixture whose resolver requires an auditor's cosignature. The resolver cached Alice's passport ten
 // minutes ago. The returned function gives the registry's current view, cosigned by the auditor.
-func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
+func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.Snapshot) {
 	f = newFixture(t, NewMemory(100))
 	auditor, _ := f.addWitness("auditor")
 	f.trustFile = strings.Replace(f.trustFile, "quorum none", "quorum auditor", 1)
 	f.options.MaxStale = time.Hour
 	f.restart()
 
-	cosigned = func() rogue.View {
+	cosigned = func() rogue.Snapshot {
 		v := f.Seal()
 		v.Note += rogue.Must(auditor.Cosign(v.Note, v.Time))
 		return v
@@ -57,7 +57,7 @@ func (f *fixture) replaceNode(url string) {
 }
 
 // None of these failures proves that the registry cheats, so the cached answer stays usable until MaxStale.
-func TestOutageServesStaleAnswer(t *testing.T) {
+func TestStaleAnswerIsServedDuringEachKindOfOutage(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		begin func(*fixture)
@@ -165,10 +165,10 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
-	f.MoveVault("https://new.example/")
+	f.SetVaultEndpoint("https://new.example/")
 	f.node.SetHandler(cosigned())
 	f.mustResolve(f.Vault)
-	f.node.Fail(registry.Unavailable)
+	f.node.RejectAllRequests(registry.Unavailable)
 
 	// The cached endpoint is known to be outdated, so the strand is withheld. The passport itself is still served.
 	f.wantEndpoint(string(registry.CountryUnreachable))
@@ -179,7 +179,7 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 
 // The outage begins after Alice's update (seq 1) is fetched, and before her provider is. The update stays cached, and
 // her strand is withheld until the node is back.
-func TestPassportUpdateSurvivesOutageBeforeProviderIsFetched(t *testing.T) {
+func TestPassportUpdateIsCachedIfProviderFetchFails(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
 	f.UpdateAlice()
@@ -195,7 +195,7 @@ func TestPassportUpdateSurvivesOutageBeforeProviderIsFetched(t *testing.T) {
 	})
 
 	f.wantFreshError(f.Alice, Unreachable, "")
-	f.node.Fail(registry.Unavailable)
+	f.node.RejectAllRequests(registry.Unavailable)
 	f.wantEndpoint(string(registry.CountryUnreachable))
 	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
 		t.Errorf("got %+v, want seq 1, marked as stale", r)
@@ -206,7 +206,7 @@ func TestPassportUpdateSurvivesOutageBeforeProviderIsFetched(t *testing.T) {
 
 // The provider's proof has a later checkpoint than the passport's. The node fails while the resolver fetches the hashes that
 // connect the two. Alice's update (seq 1) must still be cached.
-func TestPassportUpdateSurvivesOutageAfterProviderIsFetched(t *testing.T) {
+func TestPassportUpdateIsCachedIfConsistencyFetchFails(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
 	f.UpdateAlice()
@@ -226,7 +226,7 @@ func TestPassportUpdateSurvivesOutageAfterProviderIsFetched(t *testing.T) {
 	})
 
 	f.wantFreshError(f.Alice, Unreachable, "does not prove that its own")
-	f.node.Fail(registry.Unavailable)
+	f.node.RejectAllRequests(registry.Unavailable)
 	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
 		t.Errorf("got %+v, want seq 1, marked as stale", r)
 	}

@@ -133,7 +133,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
-	if stall.Is(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
+	if stall.IsStallError(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
 		// Switch to the next node. Otherwise the lookup's own request would stall at the same node.
 		r.fetcher.transportOf(country).SkipNode(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
@@ -323,7 +323,7 @@ func (r *prefetcher) request(country registry.Country, g *group, reg Registry, i
 	}
 	g.policyFrom = r.fetcher.historyCache.get(merkle.PolicyKey(string(country)), country, g.signers).From()
 
-	ctx := outbound.WithBulkRequest(r.life, outbound.BulkRequest{Weight: len(ids), Spread: g.pace.Slow})
+	ctx := outbound.WithLargeResponseHint(r.life, outbound.LargeResponseHint{Weight: len(ids), Spread: g.pace.Slow})
 	var texts [][]byte
 	if g.head, texts, err = request(node, ctx, ids, g.policyFrom); err != nil {
 		return err

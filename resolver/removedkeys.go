@@ -62,11 +62,11 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 	}
 
 	for _, provider := range b.Providers {
-		if s := a.Record(provider.ID); removed.SignedLastStatus(provider.Entries) {
+		if s := a.Record(provider.ID); removed.IsLastStatusSignedByRemovedKey(provider.Entries) {
 			l.lost[s.Key] = loss{count: s.Opening.Count}
 		}
 	}
-	if b.Record != nil && removed.SignedLastStatus(b.Record.Entries) {
+	if b.Record != nil && removed.IsLastStatusSignedByRemovedKey(b.Record.Entries) {
 		return fmt.Errorf("%s: %w", b.Record.ID, errRemovedKey)
 	}
 	return nil

@@ -322,7 +322,7 @@ func TestLostChangeIsRepairableInEdgeCases(t *testing.T) {
 // dropMark deletes the record's cached repair.Mark, which says who may repair it. This simulates a cache from an earlier release,
 // which stored no marks.
 func (d *repairFixture) dropMark() {
-	s := d.resolver.store.forCountry(rogue.Country, nil)
+	s := d.resolver.store.forCountry(rogue.DefaultCountry, nil)
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
 }
 
@@ -346,7 +346,7 @@ func TestSuspensionInLegacyCacheSurvivesRegistryRestore(t *testing.T) {
 
 // A sale raises a company's epoch, here to 2. If a restore loses the sale, an accreditation with the old epoch does not repair
 // the record.
-func TestOldEpochCannotRepairLostCompanySale(t *testing.T) {
+func TestOldEpochIsRejectedAfterRegistryRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
@@ -361,7 +361,7 @@ func TestOldEpochCannotRepairLostCompanySale(t *testing.T) {
 }
 
 // If a restore has lost nothing, no repair is needed, and even the weakest key's update is accepted.
-func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
+func TestUpdateIsAcceptedAfterLosslessRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		d.expect(wantAccepted)
@@ -371,13 +371,13 @@ func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
 	})
 }
 
-func TestCorruptRepairMarkIsReportedAfterRestore(t *testing.T) {
+func TestCacheCorruptionIsReportedAfterRegistryRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
 		newRepairFixture(f, f.Alice).expect(wantAccepted)
 		f.restore(backup)
 
-		s := f.resolver.store.forCountry(rogue.Country, nil)
+		s := f.resolver.store.forCountry(rogue.DefaultCountry, nil)
 		rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(f.Alice))), func(old []byte) []byte {
 			damaged := slices.Clone(old)
 			damaged[60] ^= 1

@@ -114,7 +114,7 @@ func New(trust Trust, o Options) *Resolver {
 		o.ExclusiveCache = true
 	}
 	if o.Transport == nil {
-		o.Transport = outbound.Failover(client.NewTransport())
+		o.Transport = outbound.WrapWithFailover(client.NewTransport())
 	}
 	if o.Now == nil {
 		o.Now = time.Now

@@ -42,7 +42,7 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 		f.advance(73 * time.Hour)
 		f.EraseAlice()
 		moved := rogue.New().Alice
-		f.Append(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
+		f.AppendLeaf(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
 		f.publish()
 		f.wantError(f.Alice, Gone, "erased")
 		f.wantError(moved, Unverifiable, "another country") // the node names no destination
@@ -64,14 +64,14 @@ func TestCacheHonoursRefreshAndMaxAge(t *testing.T) {
 		}
 
 		// A change shows only after the refresh interval.
-		f.MoveVault("https://new.example/")
+		f.SetVaultEndpoint("https://new.example/")
 		f.publish()
 		f.wantEndpoint(endpoint)
 		f.advance(DefaultRefresh)
 		f.wantEndpoint("https://new.example/s/8f3c/")
 
 		// During an outage, the answer is served until MaxAge.
-		f.node.Fail(registry.Unavailable)
+		f.node.RejectAllRequests(registry.Unavailable)
 		f.advance(DefaultRefresh)
 		f.mustResolve(f.Alice)
 		f.advance(proof.MaxAge - 2*DefaultRefresh + time.Second)
@@ -126,7 +126,7 @@ func TestInvalidatedAnswerIsNotServedDuringOutage(t *testing.T) {
 func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantEndpoint(endpoint)
-		f.MoveVault("https://new.example/")
+		f.SetVaultEndpoint("https://new.example/")
 		v := f.Seal()
 		queries := make(chan string, 10)
 
@@ -225,17 +225,17 @@ func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 			text:   "302",
 		},
 		"404 without a proof": {
-			attack: func(f *fixture) { f.node.Fail(registry.NotFound) },
+			attack: func(f *fixture) { f.node.RejectAllRequests(registry.NotFound) },
 			kind:   Unverifiable,
 			text:   "sent only an error",
 		},
-		"410 without a proof": {attack: func(f *fixture) { f.node.Fail(registry.Gone) }, kind: Unverifiable, text: "sent only an error"},
+		"410 without a proof": {attack: func(f *fixture) { f.node.RejectAllRequests(registry.Gone) }, kind: Unverifiable, text: "sent only an error"},
 		"421 without a proof": {
-			attack: func(f *fixture) { f.node.Fail(registry.Misdirected) },
+			attack: func(f *fixture) { f.node.RejectAllRequests(registry.Misdirected) },
 			kind:   Unverifiable,
 			text:   "sent only an error",
 		},
-		"too many requests": {attack: func(f *fixture) { f.node.Fail(registry.Quota) }, kind: Unreachable, text: ""},
+		"too many requests": {attack: func(f *fixture) { f.node.RejectAllRequests(registry.Quota) }, kind: Unreachable, text: ""},
 		"another key": {
 			attack: func(f *fixture) { f.node.SetHandler(rogue.New().Seal()) },
 			kind:   Unverifiable,

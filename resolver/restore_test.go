@@ -18,7 +18,7 @@ import (
 
 // restore restores the registry from a backup. That begins a new log, which is added to the trust file.
 func (f *fixture) restore(backup *rogue.Registry) {
-	f.Registry = f.Restore(backup)
+	f.Registry = f.RestoreFromBackup(backup)
 	f.trustFile += "log " + f.VerifierKey() + "\n"
 	f.publish()
 	f.restart()
@@ -26,7 +26,7 @@ func (f *fixture) restore(backup *rogue.Registry) {
 
 // A restore loses a provider's change that the resolver has seen. The customer's strand is then withheld until that
 // change is made again. f.SetAcceptance(false) withdraws the provider's acceptance of Alice's strand.
-func TestOnlyStrandIsWithheldIfProviderChangeIsLost(t *testing.T) {
+func TestStrandIsWithheldIfRestoreLosesProviderChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
 		again func(*fixture) // the attempt to repair the loss
@@ -34,8 +34,8 @@ func TestOnlyStrandIsWithheldIfProviderChangeIsLost(t *testing.T) {
 		then  string         // the strand's endpoint at the end, or why it is withheld
 	}{
 		"an update of the provider": {
-			lost:  func(f *fixture) { f.MoveVault("https://new.example/") },
-			again: func(f *fixture) { f.MoveVault("https://new.example/") },
+			lost:  func(f *fixture) { f.SetVaultEndpoint("https://new.example/") },
+			again: func(f *fixture) { f.SetVaultEndpoint("https://new.example/") },
 			vault: Unverifiable,
 			then:  "https://new.example/s/8f3c/",
 		},
@@ -48,8 +48,8 @@ func TestOnlyStrandIsWithheldIfProviderChangeIsLost(t *testing.T) {
 		"a revocation, which more entries do not make up for": {
 			lost: func(f *fixture) { f.SetVaultStatus(merkle.TypeRevoked, registry.OrgRevoked) },
 			again: func(f *fixture) {
-				f.MoveVault("https://a.example/")
-				f.MoveVault("https://b.example/")
+				f.SetVaultEndpoint("https://a.example/")
+				f.SetVaultEndpoint("https://b.example/")
 			},
 			vault: Unverifiable,
 			then:  string(registry.CountryUnverifiable),
@@ -105,8 +105,8 @@ func TestLookupSucceedsIfRestoreLosesPolicy(t *testing.T) {
 		f.mustResolve(f.Alice)
 
 		// Pretend that the resolver has seen three policies. The restored registry has one.
-		s := f.resolver.store.forCountry(rogue.Country, nil)
-		policy := merkle.PolicyKey(string(rogue.Country))
+		s := f.resolver.store.forCountry(rogue.DefaultCountry, nil)
+		policy := merkle.PolicyKey(string(rogue.DefaultCountry))
 		rogue.Must(0, s.raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 3}, TimelineNumber: f.TimelineNumber}))
 		f.restore(f.Fork())
 		f.wantEndpoint(endpoint)
@@ -151,14 +151,14 @@ func (f *fixture) proveRemoval() {
 	history := new(proof.History)
 	key := testkit.Key()
 	for i, keys := range [][]jws.Multikey{f.AccreditationKeys(), {key.Public().Multikey()}} {
-		p := registry.DefaultPolicy(rogue.Country)
+		p := registry.DefaultPolicy(rogue.DefaultCountry)
 		p.Version = uint64(i + 1)
 		p.Accreditation = keys
 		p.Iat = time.Now().Unix()
 		history.Entries = append(history.Entries,
 			proof.Entry{Time: registry.MillisOf(f.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
 	}
-	rogue.Must(f.resolver.store.forCountry(rogue.Country, nil).recordRemovals(f.Context(), history, nil))
+	rogue.Must(f.resolver.store.forCountry(rogue.DefaultCountry, nil).recordRemovals(f.Context(), history, nil))
 }
 
 func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
@@ -184,9 +184,9 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 
 // Each policy has one accreditation key. The resolver sees three policies, and a restore then loses some. The removed keys are
 // refused until the restored registry has three policies again.
-func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
+func TestAccreditationKeysAfterPolicyRollback(t *testing.T) {
 	t.Parallel()
-	s := newStore(NewMemory(0), false).forCountry(rogue.Country, nil)
+	s := newStore(NewMemory(0), false).forCountry(rogue.DefaultCountry, nil)
 	signer := testkit.Key()
 	key := func() jws.Multikey { return testkit.Key().Public().Multikey() }
 	first, stolen, next, successor := key(), key(), key(), key()
@@ -206,7 +206,7 @@ func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 		{held: []jws.Multikey{first, successor}, policies: []jws.Multikey{successor}, refused: nil},
 	} {
 		h := &proof.History{From: uint64(len(step.held))}
-		p := registry.DefaultPolicy(rogue.Country)
+		p := registry.DefaultPolicy(rogue.DefaultCountry)
 		for _, k := range step.policies {
 			p.Accreditation = []jws.Multikey{k}
 			p.Iat = time.Now().Unix()

@@ -125,7 +125,7 @@ type loss struct {
 // checkRestore reports whether a subject's proved count may be merged with the stored count. If a restore has lost a change,
 // it adds the subject to l.lost.
 func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (passes bool, _ error) {
-	if facts.Kind == rollback.Record && facts.Restored() {
+	if facts.Kind == rollback.Record && facts.WasRegistryRestored() {
 		facts.Extends = subject.Extends(facts.Known.Opening)
 		facts.LacksHistory = repair.LacksHistory(subject)
 	}

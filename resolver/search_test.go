@@ -24,7 +24,7 @@ func (f shrunkFederation) Registry(ctx context.Context, country registry.Country
 }
 
 func (shrunkFederation) Remaining(registry.Country) []registry.Country {
-	return []registry.Country{"xb", rogue.Country}
+	return []registry.Country{"xb", rogue.DefaultCountry}
 }
 
 // Alice's country has left the federation, so the resolver searches the other countries. It first queries a country by the hash

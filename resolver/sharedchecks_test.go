@@ -10,7 +10,7 @@ import (
 
 // Lookups with the same seal share one comparison with the stored checkpoint. A node shows a fork, and then serves the original
 // seal again. The cached result of that comparison must not hide the fork.
-func TestCachedComparisonDoesNotHideFork(t *testing.T) {
+func TestForkIsDetectedDespiteCachedConsistencyCheck(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		exclusive bool

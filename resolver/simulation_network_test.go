@@ -157,7 +157,7 @@ func (n *network) transport() http.RoundTripper {
 		n.mu.Unlock()
 		return outbound.DialAny(ctx, addresses, n.dial)
 	}
-	return outbound.Failover(t)
+	return outbound.WrapWithFailover(t)
 }
 
 func (n *network) dial(ctx context.Context, address string) (net.Conn, error) {

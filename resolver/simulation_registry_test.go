@@ -55,7 +55,7 @@ type busyRegistry struct {
 	state    *rogue.Registry
 	random   *rand.Rand
 	ids      []registry.ID
-	views    []rogue.View              // oldest first
+	views    []rogue.Snapshot          // oldest first
 	versions map[registry.ID][]version // each passport's versions after its create operation
 	returned map[registry.ID]uint64    // the highest sequence number that a caller has seen
 }
@@ -71,7 +71,7 @@ func newBusyRegistry(initial *rogue.Registry, ids []registry.ID, seed uint64) *b
 }
 
 // view returns the state of a node that lags by the given number of checkpoints.
-func (b *busyRegistry) view(lag int) rogue.View {
+func (b *busyRegistry) view(lag int) rogue.Snapshot {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 

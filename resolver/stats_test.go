@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-func TestStatsShowHedgesAndBreakerState(t *testing.T) {
+func TestPerCountryStats(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		want := func(when string, want CountryStats) {
 			d.Helper()
-			if got := d.resolver.Stats()[rogue.Country]; got != want {
+			if got := d.resolver.Stats()[rogue.DefaultCountry]; got != want {
 				d.Errorf("%s: got %+v, want %+v", when, got, want)
 			}
 		}

@@ -22,7 +22,7 @@ func newSuspendingFixture(t *testing.T) *fixture {
 func TestExtendedTTLExpiresWhileMachineSleeps(t *testing.T) {
 	const suspend = 72 * time.Hour
 	f := newSuspendingFixture(t)
-	f.options.Follow = []registry.Country{rogue.Country}
+	f.options.Follow = []registry.Country{rogue.DefaultCountry}
 	f.options.Refresh = time.Second // for frequent polls
 	f.restart()
 	f.mustResolve(f.Alice)
@@ -30,18 +30,18 @@ func TestExtendedTTLExpiresWhileMachineSleeps(t *testing.T) {
 	// Wait for a poll after the fetch, since only such a poll extends the answer's TTL.
 	fetched := time.Now()
 	testkit.Eventually(t, "a poll", func() bool {
-		return f.resolver.fetcher.followers.of(rogue.Country).state.Load().polled.After(fetched)
+		return f.resolver.fetcher.followers.of(rogue.DefaultCountry).state.Load().polled.After(fetched)
 	})
 	var stamp Stamp
 	rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), Query{Stamp: &stamp}))
 
-	f.node.Fail(registry.Unavailable)
+	f.node.RejectAllRequests(registry.Unavailable)
 	f.advance(suspend)
 	if f.resolver.Current(&stamp) {
 		t.Error("the stamp from before the suspend is still current")
 	}
 	f.wantError(f.Alice, Unreachable, "")
-	if lag := f.resolver.FollowLag()[rogue.Country]; lag < suspend {
+	if lag := f.resolver.FollowLag()[rogue.DefaultCountry]; lag < suspend {
 		t.Errorf("got a lag of %s, want at least %s", lag, suspend)
 	}
 }

@@ -105,8 +105,8 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})
 		return
 	}
-	if err := a.NotReady(); err != nil {
-		requestlog.SetReason(w, "not ready")
+	if err := a.CheckReady(); err != nil {
+		requestlog.SetFailureReason(w, "not ready")
 		httpservice.WriteError(w, http.StatusServiceUnavailable, "This attestor is unavailable. Please try again later.", cause.Of(err))
 		return
 	}
@@ -114,8 +114,8 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mux.ServeHTTP(w, r)
 }
 
-// NotReady returns the error of the last Refresh, or nil.
-func (a *Attestor) NotReady() error { return a.state.Load().notReady }
+// CheckReady returns the error of the last Refresh, or nil.
+func (a *Attestor) CheckReady() error { return a.state.Load().notReady }
 
 // Refresh verifies the attestor's own record, and fetches the identity provider's metadata if it is not yet known.
 func (a *Attestor) Refresh(ctx context.Context) {
@@ -152,7 +152,7 @@ func (a *Attestor) Run(ctx context.Context) {
 		}
 
 		pause := 30 * time.Second
-		if a.NotReady() != nil {
+		if a.CheckReady() != nil {
 			pause = time.Second
 		}
 		if !timeutil.Sleep(ctx, pause) {

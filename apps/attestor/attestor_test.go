@@ -32,7 +32,7 @@ import (
 // number +33 6 12 34 56 78.
 func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	s := newFixture(t)
-	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
+	a, err := s.client.LogInWithLocalBrowser(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
 		back := s.finalRedirect(address)
 		s.finalRedirect(strings.Replace(back, "state=", "state=x", 1)) // a callback with the wrong state must not end the login
 		s.finalRedirect(back)
@@ -76,8 +76,8 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	// A suspended attestor starts no login.
 	s.telecom.Accredit(registry.OrgSuspended, 1)
 	s.server.Refresh(t.Context())
-	if back := s.finalRedirect(l.URL); back != "" || s.server.NotReady() == nil {
-		t.Errorf("suspended attestor: got the redirect %q and NotReady() = %v, want no redirect and an error", back, s.server.NotReady())
+	if back := s.finalRedirect(l.URL); back != "" || s.server.CheckReady() == nil {
+		t.Errorf("suspended attestor: got the redirect %q and CheckReady() = %v, want no redirect and an error", back, s.server.CheckReady())
 	}
 }
 
@@ -363,7 +363,7 @@ func TestStoreFailureIsReportedAsServerError(t *testing.T) {
 	}
 }
 
-func TestLoginRejectsKeyAsSoonAsItIsRemoved(t *testing.T) {
+func TestLoginRejectsRecentlyRemovedKey(t *testing.T) {
 	s := newFixture(t)
 	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
 	answer := query(s.finalRedirect(l.URL))

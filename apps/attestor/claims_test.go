@@ -89,7 +89,7 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 
 // The fixture's provider has no pushed authorization endpoint, and accepts only PS256 client assertions. It therefore does not
 // support the ES256 key that newKey returns.
-func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
+func TestAttestorIsUnreadyIfIdentityProviderIsIncompatible(t *testing.T) {
 	s := newFixture(t)
 	tests := map[string]func(*attestor.IdentityProvider){
 		"no pushed_authorization_request_endpoint":            func(p *attestor.IdentityProvider) { p.Push = true },
@@ -101,8 +101,8 @@ func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 		change(&c.Provider)
 		a := rogue.Must(attestor.New(c))
 		a.Refresh(t.Context())
-		if !strings.Contains(fmt.Sprint(a.NotReady()), want) {
-			t.Errorf("NotReady() = %v, want an error with %q", a.NotReady(), want)
+		if !strings.Contains(fmt.Sprint(a.CheckReady()), want) {
+			t.Errorf("CheckReady() = %v, want an error with %q", a.CheckReady(), want)
 		}
 	}
 }

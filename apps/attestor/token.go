@@ -70,7 +70,7 @@ func (c *codes) take(code string, now time.Time) (issued, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i, ok := c.byCode[code]
-	if !ok || i.taken || timeutil.Between(i.until, now) >= 0 {
+	if !ok || i.taken || timeutil.ElapsedBetween(i.until, now) >= 0 {
 		return issued{}, false
 	}
 	i.taken = true

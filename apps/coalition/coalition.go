@@ -82,7 +82,7 @@ type Status struct {
 	Published string                     `json:"published,omitzero"`
 	Next      string                     `json:"next"`
 	Due       time.Time                  `json:"due"`
-	Count     *CountResult               `json:"count,omitzero"` // the last count since the process started
+	Count     *AnswerCountResult         `json:"count,omitzero"` // the last count since the process started
 }
 
 // GateStatus is the status of one provider's gate.
@@ -120,8 +120,8 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	return c, c.load(ctx)
 }
 
-// CheckOffer validates a value for Config.Listing. It needs neither the coalition's key nor its record.
-func CheckOffer(l grant.Listing, q *compare.Questions) error {
+// ValidateListing validates a value for Config.Listing. It needs neither the coalition's key nor its record.
+func ValidateListing(l grant.Listing, q *compare.Questions) error {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err == nil {
 		anybody := grant.Signer{ID: registry.NewID("xz", registry.OpIDOf([32]byte{})), KeyID: "sign-1", Key: key}

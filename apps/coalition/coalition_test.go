@@ -93,7 +93,7 @@ func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 		s.nextPeriod(map[GrantOutcome]int{Counted: 1})
 
 		var once sync.Once // Bob revokes just after his answer is read
-		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			s.vault.Gate.ServeHTTP(w, r)
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
 				once.Do(func() { rogue.Must(bob.SessionAt(s.vault).Revoke(t.Context(), second.Name)) })
@@ -190,19 +190,19 @@ func TestPublishWaitsForUnreachableGate(t *testing.T) {
 		expectDelayed := func() {
 			t.Helper()
 			before := s.servedTable()
-			unreachable.Serve(http.HandlerFunc(gatetest.RespondUnavailable))
+			unreachable.SetHandler(http.HandlerFunc(gatetest.RespondUnavailable))
 			s.now = s.Status().Due
 			if err := s.PollAndPublish(t.Context()); err == nil || s.servedTable() != before || s.Status().Gates[unreachable.ID].Problem == "" {
 				t.Fatalf("Step with a gate down: got %v and the status %+v, want an error, the gate's problem and no new table", err, s.Status())
 			}
-			if _, err := s.PublishNow(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.servedTable() != before {
+			if _, err := s.PublishTableNow(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.servedTable() != before {
 				t.Fatalf("Publish with a gate down: got %v, want Unavailable and no new table", err)
 			}
 		}
 
 		// The gate recovers before Config.Wait has passed.
 		expectDelayed()
-		unreachable.Serve(unreachable.Gate)
+		unreachable.SetHandler(unreachable.Gate)
 		s.now = s.now.Add(recountAfter)
 		s.must(s.PollAndPublish(t.Context()))
 		s.expectPublished(map[GrantOutcome]int{Counted: 2})
@@ -221,7 +221,7 @@ func TestReadIsRetriedAtBusyGate(t *testing.T) {
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(s.vault, answer(0, 1))
 		var reads atomic.Int32
-		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) && reads.Add(1) == 1 {
 				gatetest.RespondUnavailable(w, r)
 				return
@@ -248,12 +248,12 @@ func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 func TestPeriodIsNeverPublishedTwice(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		rogue.Must(s.PublishNow(t.Context(), false))
+		rogue.Must(s.PublishTableNow(t.Context(), false))
 		first := s.servedTable()
 		for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock jumps back a year
 			s.now = at
 			s.must(s.restart(nil))
-			if _, err := s.PublishNow(t.Context(), true); !errors.Is(err, registry.Conflict) {
+			if _, err := s.PublishTableNow(t.Context(), true); !errors.Is(err, registry.Conflict) {
 				t.Fatalf("second Publish at %s: got %v, want Conflict", at, err)
 			}
 		}

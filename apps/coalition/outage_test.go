@@ -42,7 +42,7 @@ func TestRestoredStoreDoesNotRepublishPeriod(t *testing.T) {
 
 		// If both the store and the marker file are lost, only the operator may publish the period.
 		s.now = s.now.AddDate(0, 0, 10)
-		rogue.Must(s.PublishNow(t.Context(), false)) // publishes February early
+		rogue.Must(s.PublishTableNow(t.Context(), false)) // publishes February early
 		s.must(os.Remove(s.Marker))
 		backup = nil
 		restore()
@@ -56,7 +56,7 @@ func TestRestoredStoreDoesNotRepublishPeriod(t *testing.T) {
 			s.must(s.restart(nil))
 		}
 
-		rogue.Must(s.PublishNow(t.Context(), false))
+		rogue.Must(s.PublishTableNow(t.Context(), false))
 		s.nextPeriod(nil)
 	})
 }
@@ -66,13 +66,13 @@ func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
 		s := newFixture(t)
 		_, g := s.addMember(s.vault, answer(0, 1))
 		var proxy faultproxy.Proxy
-		s.vault.Serve(proxy.Handler(s.vault.Gate))
+		s.vault.SetHandler(proxy.Handler(s.vault.Gate))
 		for _, fault := range faultproxy.Faults {
 			// Inject the fault at the first request, then the second, and so on, until the read finishes without reaching it.
 			for at, hit := 0, true; hit; at++ {
-				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
+				proxy.SetRule(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				got := s.read(t.Context(), &reading{at: member{g.Aud, g.Name}})
-				_, hit = proxy.Clear()
+				_, hit = proxy.ClearRule()
 				want := Counted
 				if hit {
 					want = Unreadable
@@ -89,7 +89,7 @@ func TestTableIsNotServedUntilMarkerFileIsWritten(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.Marker += "/in no directory"
-		if _, err := s.PublishNow(t.Context(), false); err == nil || s.servedTable() != "" {
+		if _, err := s.PublishTableNow(t.Context(), false); err == nil || s.servedTable() != "" {
 			t.Fatalf("Publish with an unwritable marker: got %v and the table %q, want an error and no table", err, s.servedTable())
 		}
 		s.must(s.restart(nil))
@@ -102,7 +102,7 @@ func TestTableIsNotServedUntilMarkerFileIsWritten(t *testing.T) {
 // countReads returns a counter of the requests for answer files at the fixture's vault.
 func (s *fixture) countReads() *atomic.Int32 {
 	reads := new(atomic.Int32)
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
 			reads.Add(1)
 		}
@@ -124,7 +124,7 @@ func TestTableIsDelayedIfMembersCannotBeListed(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
 		unreachable := s.world.Vault(nil)
-		unreachable.Serve(http.HandlerFunc(gatetest.RespondUnavailable))
+		unreachable.SetHandler(http.HandlerFunc(gatetest.RespondUnavailable))
 		gateDown := func() { s.listProviders(nil, unreachable.ID) }
 		registryDown := func() { s.listProviders(errors.New("no node answers")) }
 
@@ -132,7 +132,7 @@ func TestTableIsDelayedIfMembersCannotBeListed(t *testing.T) {
 			fault()
 			reads := s.countReads()
 			s.now = s.Status().Due.Add(3 * s.Wait)
-			_, err := s.PublishNow(t.Context(), false)
+			_, err := s.PublishTableNow(t.Context(), false)
 			if !errors.Is(err, registry.Unavailable) || s.PollAndPublish(t.Context()) == nil || reads.Load() != 0 {
 				t.Fatalf("Publish: got %v after %d reads, want Unavailable, no read, and Step to fail too; status: %+v", err, reads.Load(), s.Status())
 			}
@@ -143,7 +143,7 @@ func TestTableIsDelayedIfMembersCannotBeListed(t *testing.T) {
 	})
 }
 
-func TestOnlyUnreadableMemberIsReadAgain(t *testing.T) {
+func TestOnlyFailedReadsAreRetried(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		other := s.world.Vault(nil)
@@ -151,7 +151,7 @@ func TestOnlyUnreadableMemberIsReadAgain(t *testing.T) {
 		s.listProviders(nil, other.ID)
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(other, answer(0, 0))
-		other.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		other.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
 				other.Gate.ServeHTTP(w, r)
 				return
@@ -164,21 +164,21 @@ func TestOnlyUnreadableMemberIsReadAgain(t *testing.T) {
 		reason.Store(grant.CountryUnreachable)
 		reads := s.countReads()
 		for range 3 {
-			if _, err := s.PublishNow(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
+			if _, err := s.PublishTableNow(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
 				t.Fatalf("Publish: got %v after %d reads of the other member, want Unavailable and 1 read", err, reads.Load())
 			}
 		}
 
 		// A paused grant has the outcome ReadRefused, which does not delay the table.
 		reason.Store(grant.Paused)
-		rogue.Must(s.PublishNow(t.Context(), false))
+		rogue.Must(s.PublishTableNow(t.Context(), false))
 		s.expectPublished(map[GrantOutcome]int{Counted: 1, ReadRefused: 1})
 	})
 }
 
 // With MaxMembers = 1, the second member is left out because the first has joined. One person could thus change two of the
 // table's counts, and the noise is too small to hide that.
-func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
+func TestTableIsWithheldWhenMemberLimitIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
@@ -213,15 +213,15 @@ func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(s.vault, answer(0, 1))
 		s.addMember(other, answer(0, 2))
-		if _, err := s.PublishNow(t.Context(), false); !errors.Is(err, registry.Unavailable) {
+		if _, err := s.PublishTableNow(t.Context(), false); !errors.Is(err, registry.Unavailable) {
 			t.Fatalf("got %v, want no table", err)
 		}
-		rogue.Must(s.PublishNow(t.Context(), true))
+		rogue.Must(s.PublishTableNow(t.Context(), true))
 		s.expectPublished(map[GrantOutcome]int{Counted: 1, Unreadable: 1})
 	})
 }
 
-func TestDroppedMemberIsCountedOnceGateHasRoom(t *testing.T) {
+func TestSkippedMemberIsCountedWhenGateHasCapacity(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
@@ -258,14 +258,14 @@ func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 		moved.Paths = s.storeAnswer(alice, full, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.SessionAt(s.vault).Replace(t.Context(), old.Name, alice.GiveGrant(full, moved)))
 		for range 2 {
-			if _, err := s.PublishNow(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
+			if _, err := s.PublishTableNow(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
 				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exactCounts())
 			}
 		}
 	})
 }
 
-func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
+func TestWarningIsLoggedIfPeriodExceedsIdentityLinkLifetime(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {

@@ -20,8 +20,8 @@ import (
 // members see each count as an access to their data.
 const recountAfter = time.Hour
 
-// CountResult is the result of reading all members' answers once.
-type CountResult struct {
+// AnswerCountResult is the result of reading all members' answers once.
+type AnswerCountResult struct {
 	Period    string               `json:"period"`
 	Published bool                 `json:"published"`
 	Ended     time.Time            `json:"ended"`
@@ -57,7 +57,7 @@ func (c *Coalition) Run(ctx context.Context) {
 // publishing is delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count are not
 // reused, because their grants may have been revoked.
 //
-// A period that began before the marker file was created may already have a table. Only PublishNow can publish such a period.
+// A period that began before the marker file was created may already have a table. Only PublishTableNow can publish such a period.
 func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	return c.exclusively(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
@@ -102,10 +102,10 @@ func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	})
 }
 
-// PublishNow publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
+// PublishTableNow publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
 // Unavailable while answers cannot be read or a gate has too many members. It fails with kind Conflict if the current
 // period already has a table.
-func (c *Coalition) PublishNow(ctx context.Context, partial bool) (count *CountResult, _ error) {
+func (c *Coalition) PublishTableNow(ctx context.Context, partial bool) (count *AnswerCountResult, _ error) {
 	err := c.exclusively(ctx, func() error {
 		prepareErr := c.prepare(ctx)
 		loadErr := c.load(ctx)
@@ -182,7 +182,7 @@ func tooManyMembersError(period compare.Period) error {
 // publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every count in
 // their access logs, so publish does not start a count that is certain to fail. A gate with too many members does not prevent the
 // count: counting removes ended grants, which may bring that gate under the limit.
-func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*CountResult, error) {
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*AnswerCountResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {
 			return nil, err
@@ -213,7 +213,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollRe
 		return nil, err
 	}
 
-	count := &CountResult{Period: period.Name}
+	count := &AnswerCountResult{Period: period.Name}
 	defer func() {
 		count.Ended = c.Now()
 		count.Seconds = time.Since(began).Seconds()

@@ -57,7 +57,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 		}
 		out.WriteFrame(frameRow, keyFormat, format)
 		return r.Scan("", "", func(key string, value []byte) bool {
-			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) && !login.IsKeyRow(key) {
+			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) && !login.IsLoginKeyRow(key) {
 				out.WriteFrame(frameRow, key, value)
 			}
 			return out.Err == nil
@@ -100,7 +100,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 		switch err := in.Next(); {
 		case err != nil:
 			return b, frames.ErrDamaged
-		case in.Kind == frames.KindEnd && b.Rows > 0:
+		case in.Kind == frames.EndFrameKind && b.Rows > 0:
 			return b, nil
 		case in.Kind != frameRow || (in.Key == keyFormat) != (b.Rows == 0):
 			return b, frames.ErrDamaged
@@ -136,7 +136,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo
 			format = value
 			return prepareRestore(ctx, to)
 		}
-		if login.IsKeyRow(key) { // older backups contain login keys
+		if login.IsLoginKeyRow(key) { // older backups contain login keys
 			return nil
 		}
 		waiting[key] = value

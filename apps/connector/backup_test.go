@@ -110,7 +110,7 @@ func TestFailedRestoreCanBeRetried(t *testing.T) {
 
 func TestRestoredStoreGetsNewTimelineID(t *testing.T) {
 	timelineOf := func(rows storage.Rows) string {
-		timeline, err := Timeline(t.Context(), rows)
+		timeline, err := LoadOrCreateTimeline(t.Context(), rows)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -125,7 +125,7 @@ func TestRestoredStoreGetsNewTimelineID(t *testing.T) {
 	}
 
 	restored := newRows(t, nil)
-	if _, err := Timeline(t.Context(), restored); err == nil {
+	if _, err := LoadOrCreateTimeline(t.Context(), restored); err == nil {
 		t.Error("a store that has lost its rows gets a timeline: expected that it stays empty")
 	}
 	if _, err := Restore(t.Context(), &backup, restored); err != nil {

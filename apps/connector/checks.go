@@ -33,8 +33,8 @@ func (c *Connector) Checks() readiness.List {
 	return readiness.List{
 		readiness.Fail.Check("store", last.storeErr),
 		readiness.Warn.CheckFromMessages("storage", last.storeWarnings...),
-		readiness.Warn.ProblemIf("sign-in", last.record != "", "nobody can sign in: "+last.record),
-		readiness.Warn.ProblemIf("vaults", vaults > 0,
+		readiness.Warn.CheckWithProblemIf("sign-in", last.record != "", "nobody can sign in: "+last.record),
+		readiness.Warn.CheckWithProblemIf("vaults", vaults > 0,
 			fmt.Sprintf("the grant feeds of %d of the customers' vaults cannot be read: %s", vaults, c.Updates.VaultFailureCauses())),
 		readiness.Warn.CheckFromMessages("webhooks", webhooks...),
 	}
@@ -66,7 +66,7 @@ func (h *health) store(ctx context.Context) (warnings []string, _ error) {
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil, errors.New("the connector's store has lost its data: restore it from a backup")
 	}
-	if server, ok := h.config.Rows.(storage.Checker); ok && err == nil {
+	if server, ok := h.config.Rows.(storage.HealthChecker); ok && err == nil {
 		return server.Check(ctx)
 	}
 	return nil, err

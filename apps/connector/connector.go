@@ -96,7 +96,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 	}
 
 	if unused {
-		if _, err := Timeline(ctx, config.Rows); err != nil {
+		if _, err := LoadOrCreateTimeline(ctx, config.Rows); err != nil {
 			c.Close()
 			return nil, err
 		}
@@ -153,7 +153,7 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	c.Updates.Mount(public)
 	c.Public = public
 	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.strict, Resolver: config.Resolver,
-		ScopeRequest: config.Scopes.Merge, Log: config.Log})
+		ScopeRequest: config.Scopes.BuildGrantRequest, Log: config.Log})
 	return nil
 }
 

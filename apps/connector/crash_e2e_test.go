@@ -57,7 +57,7 @@ func TestKilledConnectorLosesNoCustomerOrEvent(t *testing.T) {
 	})
 	t.Run("PostgreSQL", func(t *testing.T) {
 		t.Parallel()
-		newFixture(t, storagetest.Postgres(t)(t), 2, *seed).runWithKills()
+		newFixture(t, storagetest.StartPostgres(t)(t), 2, *seed).runWithKills()
 	})
 }
 
@@ -95,7 +95,7 @@ func (s *fixture) runWithKills() {
 	// Kill all connectors after the application has received an event, but before they see its response.
 	s.killAtWebhook.Store(true)
 	s.webhookDown.Store(false)
-	testkit.RetryWithin(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.Condition("a webhook after the outage", func() bool {
+	testkit.RetryUntilOKWithin(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.ErrorUnless("a webhook after the outage", func() bool {
 		return !s.killAtWebhook.Load()
 	}))
 

@@ -73,7 +73,7 @@ type attempt struct {
 
 // newFixture configures the connectors without starting them. store is a database URL, or "" for the embedded store.
 func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixture {
-	binary := proc.Binary(t)
+	binary := proc.DcannBinaryPath(t)
 	dir := t.TempDir()
 	w := gatetest.New(t)
 
@@ -275,13 +275,13 @@ func (p *process) start(t *testing.T) {
 	run := proc.Start(t, cmd)
 	p.runs = append(p.runs, run)
 	p.up = true
-	storagetest.Must(t, run.Await(t.Context(), func() error {
+	storagetest.Must(t, run.AwaitCondition(t.Context(), func() error {
 		answer, err := (&http.Client{Transport: transport}).Get("http://" + p.public + "/keys")
 		if err != nil {
 			return err
 		}
 		answer.Body.Close()
-		return testkit.Condition("the keys, not "+answer.Status, func() bool { return answer.StatusCode == http.StatusOK })()
+		return testkit.ErrorUnless("the keys, not "+answer.Status, func() bool { return answer.StatusCode == http.StatusOK })()
 	}))
 }
 

@@ -27,9 +27,9 @@ type timelineRow struct {
 	Credible time.Time `json:"credible,omitzero"`
 }
 
-// Timeline returns the timeline of an open connector's store, and creates one if there is none. If the timeline exists, Timeline
+// LoadOrCreateTimeline returns the timeline of an open connector's store, and creates one if there is none. If the timeline exists, Timeline
 // writes nothing, so it works on a full disk or a read-only database.
-func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
+func LoadOrCreateTimeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
 	var row timelineRow
 	err := rows.View(ctx, row.read)
 	if errors.Is(err, storage.ErrNotFound) {
@@ -52,10 +52,10 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 	return lastbackup.NewTimeline(row.ID), nil
 }
 
-// RecordBackup stores t as the time of the last backup, unless a later time is already stored. It returns the store's timeline
+// SetLastBackupTime stores t as the time of the last backup, unless a later time is already stored. It returns the store's timeline
 // and the time of its last backup.
-func RecordBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
-	timeline, err := Timeline(ctx, rows)
+func SetLastBackupTime(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
+	timeline, err := LoadOrCreateTimeline(ctx, rows)
 	if err != nil {
 		return timeline, time.Time{}, err
 	}

@@ -92,7 +92,7 @@ func (o *orders) importExport(ctx context.Context) error {
 	if err := os.CopyFS(o.sh.path("js", "registry/client/js"), js.Modules); err != nil {
 		return err
 	}
-	if err := os.CopyFS(o.sh.path("js", "apps/importer"), importer.Modules); err != nil {
+	if err := os.CopyFS(o.sh.path("js", "apps/importer"), importer.JavaScriptFiles); err != nil {
 		return err
 	}
 	if err := os.WriteFile(o.sh.path("js", "package.json"), []byte(`{"type":"module"}`), 0o600); err != nil {

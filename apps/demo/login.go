@@ -24,8 +24,8 @@ type madeUpLogin struct {
 	key    ed25519.PrivateKey
 }
 
-// ServeFakeLogin serves a fake OpenID Connect provider until ctx is done, and returns its issuer URL.
-func ServeFakeLogin(ctx context.Context, address string) (string, error) {
+// ServeFakeIdentityProvider serves a fake OpenID Connect provider until ctx is done, and returns its issuer URL.
+func ServeFakeIdentityProvider(ctx context.Context, address string) (string, error) {
 	public, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return "", err

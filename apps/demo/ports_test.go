@@ -7,7 +7,7 @@ import (
 )
 
 // Without reservations, 450 random picks among 12,000 ports would almost certainly contain a duplicate (in 3,999 of 4,000 runs).
-func TestFreeAddressesNeverRepeatsAReservedAddress(t *testing.T) {
+func TestPickedAddressesAreUnique(t *testing.T) {
 	picked := map[string]bool{}
 	for range 45 {
 		addresses, err := freeAddresses(10)

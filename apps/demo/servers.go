@@ -373,7 +373,7 @@ const attestorName = "Example Telecom"
 // startAttestor registers an attestor for all kinds of identity link, and starts it with a fake OpenID Connect login. It sets
 // $telecom.
 func (s *servers) startAttestor(ctx context.Context) error {
-	issuer, err := ServeFakeLogin(ctx, "localhost:0")
+	issuer, err := ServeFakeIdentityProvider(ctx, "localhost:0")
 	if err != nil {
 		return err
 	}

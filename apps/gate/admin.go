@@ -58,7 +58,7 @@ func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder s
 		return p, err
 	}
 
-	found, err := g.config.Upstream.Has(ctx, "", p.Folder+"/")
+	found, err := g.config.Upstream.HasExactName(ctx, "", p.Folder+"/")
 	if err != nil {
 		p.Warning = "the gate could not check that the upstream has this folder: " + err.Error()
 	} else if !found {
@@ -66,7 +66,7 @@ func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder s
 	}
 
 	// Remember the folder, so that the gate notices if the upstream loses it.
-	g.upstream.RecordFolder(ctx, rows.FileLocation{Holder: passport, Path: p.Path}, files.ExpectFolder)
+	g.upstream.RecordFolderExistence(ctx, rows.FileLocation{Holder: passport, Path: p.Path}, files.ExpectFolder)
 	return p, nil
 }
 
@@ -90,9 +90,9 @@ func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 	return g.folders.UnassignByPath(ctx, path)
 }
 
-// SetBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can read under
+// SetCustomerBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can read under
 // the customer's grants. The customer can still read and delete data, and revoke grants.
-func (g *Gate) SetBlocked(ctx context.Context, passport registry.ID, blocked bool) error {
+func (g *Gate) SetCustomerBlocked(ctx context.Context, passport registry.ID, blocked bool) error {
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
@@ -104,16 +104,18 @@ func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.fi
 // When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
 func (g *Gate) RotateTokenSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
-// PromoteStore declares that this gate's restored or copied store permanently replaces the original. Until it is called, Checks
+// PromoteRestoredStore declares that this gate's restored or copied store permanently replaces the original. Until it is called, Checks
 // warns, and background jobs delete nothing at an upstream or in shared blob storage such as a bucket. One call covers all gates
-// that share the store. PromoteStore is idempotent, and can take half a minute. It fails if the original gate is still running.
-func (g *Gate) PromoteStore(ctx context.Context) error { return g.ownership.Promote(ctx) }
+// that share the store. PromoteRestoredStore is idempotent, and can take half a minute. It fails if the original gate is still running.
+func (g *Gate) PromoteRestoredStore(ctx context.Context) error {
+	return g.ownership.PromoteCopyToOriginal(ctx)
+}
 
 // CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. Files and grants from
 // earlier releases have no digests or checksums, so it adds those. The gate runs the same check slowly in the background: see
 // Config.ScrubEvery.
 func (g *Gate) CheckIntegrity(ctx context.Context) error {
-	return damage.NewIntegrityCheck(g.damages).RunAll(ctx)
+	return damage.NewIntegrityCheck(g.damages).CheckAllFiles(ctx)
 }
 
 // EachDamagedFile calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
@@ -125,9 +127,9 @@ func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
 func (g *Gate) DamagedFileCount() int64 { return g.damages.Count() }
 
-// Orphans returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
+// FindOrphans returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
 // passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
-func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+func (g *Gate) FindOrphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.FindByPassport(ctx, passport)
 }
 
@@ -160,8 +162,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	// A backup must also work if the journal's disk has failed. A restore then uses the journal offset in the last heartbeat.
 	journalSize, _ := g.journal.Size()
 
-	// A value of 0 would mean that the store has no customer data, so use at least rollback.UnknownTime (1).
-	lastWrite := max(g.guard.LastWrite(), rollback.UnknownTime)
+	// A value of 0 would mean that the store has no customer data, so use at least rollback.UnknownLastWriteTime (1).
+	lastWrite := max(g.guard.LastWriteTime(), rollback.UnknownLastWriteTime)
 	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
 		Written: lastWrite, Journal: g.journal.ID(), JournalSize: journalSize}

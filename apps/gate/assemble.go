@@ -89,14 +89,14 @@ func (g *Gate) assembleCustomers() {
 	acceptor := &folders.AcceptanceSubmitter{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
 	g.reacceptor = &folders.AcceptanceRenewer{Store: s, Lookups: g.parties, Provider: g.provider, Acceptor: acceptor,
 		Ownership: g.ownership}
-	g.moves = &folders.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
+	g.moves = &folders.MoveService{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
 		Upstream: c.Upstream != nil, Folders: g.upstream}
 	g.folders = &folders.Service{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
 	cleanup := &erase.Cleanup{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
-	cleanup.Wiper, _ = c.Rows.(storage.Wiper)
+	cleanup.Wiper, _ = c.Rows.(storage.DeletedValueWiper)
 	eraser := &erase.Eraser{Store: s, Lookups: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
 		Deleter: deleter, Orphans: g.orphans, Upstream: g.upstream, Cleanup: cleanup, Now: now}
 

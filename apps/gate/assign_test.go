@@ -46,7 +46,7 @@ func TestAddFolderRequiresActivePassport(t *testing.T) {
 
 // The provider mistakenly assigns Bob's folder to Alice, who then grants access to it. After UnassignFolder, the folder must be
 // out of reach of Alice and her grant, and must survive her erasure.
-func TestErasingCustomerKeepsFolderThatWasUnassigned(t *testing.T) {
+func TestEraseDoesNotDeleteUnassignedFolder(t *testing.T) {
 	for _, folder := range []string{"accounts/1", "bob@example.org"} {
 		for _, restored := range []string{"never", "before the erase", "after the erase"} {
 			t.Run(filepath.Base(folder)+", restored "+restored, func(t *testing.T) {
@@ -79,7 +79,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 		s.vault.Config.Rows = nil
 		s.CreateMissingStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
-		s.noError(s.vault.Gate.PromoteStore(ctx))
+		s.noError(s.vault.Gate.PromoteRestoredStore(ctx))
 		s.ExpireCaches()
 	}
 
@@ -103,7 +103,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 	s.equal("Bob's file", must(s.get(bob.SessionAt(s.vault), "old.txt")), "ten years")
 }
 
-func TestUnassignNeedsUpstream(t *testing.T) {
+func TestUnassignFolderFailsWithoutUpstream(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.wantReason(vault.Invalid, s.vault.Gate.UnassignFolder(t.Context(), s.path))

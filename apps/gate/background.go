@@ -20,8 +20,8 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
-		g.stopped.Go(func() { g.upstream.RecordSampleFolders(ctx) })
-		g.stopped.Go(func() { g.upstream.RunTester(ctx) })
+		g.stopped.Go(func() { g.upstream.RecordExistenceOfFirstFolders(ctx) })
+		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}
 
 	// Detect a store that has lost commits: record this gate's commits in the marker file, and check each second that the store
@@ -52,18 +52,18 @@ func (g *Gate) startBackground(ctx context.Context) {
 
 // startMaintenance runs each kind of maintenance in its own goroutine, so that they do not block each other.
 func (g *Gate) startMaintenance(ctx context.Context) {
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunJobs) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunDueJobs) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropExpiredAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
-	g.startPasses(ctx, g.maintenance.Passes())
-	g.startPasses(ctx, g.reacceptor.Passes())
+	g.startPasses(ctx, g.maintenance.StoreScans())
+	g.startPasses(ctx, g.reacceptor.StoreScans())
 }
 
 func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 	polling := make(chan struct{}, 1)
 	for _, p := range all {
 		runner := &storewalk.Runner{Pass: p, Store: g.store, Journal: g.journal.ID(), Now: g.now, Polling: polling}
-		g.stopped.Go(func() { g.every(ctx, p.Poll, runner.Resume) })
+		g.stopped.Go(func() { g.every(ctx, p.Poll, runner.StartOrResume) })
 	}
 }
 

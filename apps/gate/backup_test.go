@@ -64,7 +64,7 @@ func newBackupScene(t *testing.T) *backupScene {
 }
 
 // restore restores a backup, and replays the journals whose contents are in revocations. If that succeeds, it starts the gate.
-func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restored, error) {
+func (s *backupScene) restore(backup []byte, revocations ...string) (gate.RestoreResult, error) {
 	var files []io.Reader
 	for _, text := range revocations {
 		files = append(files, strings.NewReader(text))
@@ -73,7 +73,7 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 		gate.RestoreOptions{Journals: files})
 	if err == nil {
 		s.vault.Gate = s.vault.StartAnotherGate()
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 	}
 	return done, err
 }

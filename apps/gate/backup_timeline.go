@@ -11,7 +11,7 @@ import (
 // another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins a new
 // timeline.
 //
-// A gate that may be running on a copy of the database also begins a new timeline, and keeps it after PromoteStore. At such a
+// A gate that may be running on a copy of the database also begins a new timeline, and keeps it after PromoteRestoredStore. At such a
 // gate, the first call takes up to three seconds.
 func (g *Gate) Timeline(ctx context.Context) (string, error) {
 	branch, err := g.ownership.DatabaseBranch(ctx)

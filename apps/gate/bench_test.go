@@ -186,7 +186,7 @@ func (s *scene) readers(n int) []reader {
 	s.vault.Config.Limits.LookupsPerSecond = 1e-6
 	s.vault.Config.Limits.RequestsPerSecond = -1
 	s.vault.Gate = s.vault.StartAnotherGate() // applies the lookup limit, which prevents a registry query per deposit
-	s.vault.Serve(s.vault.Gate)
+	s.vault.SetHandler(s.vault.Gate)
 	all := make([]reader, n)
 	at := s.vault.Client()
 
@@ -278,7 +278,7 @@ func BenchmarkMillionGrants(b *testing.B) {
 	rows = must(boltdb.Open(file))
 	b.Cleanup(func() { rows.Close() })
 	large.vault.Config.Rows = rows
-	large.vault.Serve(large.vault.StartAnotherGate())
+	large.vault.SetHandler(large.vault.StartAnotherGate())
 	large.fetch(many[0].address, many[0].token)
 	b.ReportMetric(time.Since(began).Seconds(), "s-to-first-read")
 

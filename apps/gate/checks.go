@@ -50,15 +50,15 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 		readiness.Fail.Check("record"),
 		readiness.Warn.CheckFromMessages("journal", journalWarnings...),
 		readiness.Warn.Check("record-proof", err),
-		readiness.Warn.ProblemIf("rotation-keys", g.RotationKeysChanged(), lookups.RotationKeysChangedWarning),
+		readiness.Warn.CheckWithProblemIf("rotation-keys", g.RotationKeysChangedRecently(), lookups.RotationKeysChangedWarning),
 		readiness.Warn.CheckFromMessages("damage", g.damages.Warnings()...),
 		readiness.Warn.CheckFromMessages("storage", g.health.check(ctx, g.config, g.now())...),
 		readiness.Warn.CheckFromMessages("ownership", g.ownership.Warnings(ctx)...),
 		readiness.Warn.CheckFromMessages("acceptances", g.reacceptor.Warnings(ctx, p)...),
 		readiness.Warn.CheckFromMessages("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
 		readiness.Warn.CheckFromMessages("upstream-auth", credential...),
-		readiness.Warn.ProblemIf("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
-		readiness.Warn.ProblemIf("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
+		readiness.Warn.CheckWithProblemIf("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
+		readiness.Warn.CheckWithProblemIf("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
 }
 
 // storeHealth checks the database, the bucket and the upstream for Gate.Checks, and caches the warnings.
@@ -86,7 +86,7 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 
 // checkStore returns the store's warnings. If the check itself fails, it returns failureWarning with the cause.
 func checkStore(ctx context.Context, store any, log *slog.Logger, failureWarning string) []string {
-	checker, ok := store.(storage.Checker)
+	checker, ok := store.(storage.HealthChecker)
 	if !ok {
 		return nil
 	}

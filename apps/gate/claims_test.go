@@ -78,7 +78,7 @@ func (s *claimScene) restoreWith(journals ...string) {
 	s.vault.Config.Revocations = filepath.Join(s.TempDir(), "revocations")
 	s.CreateMissingStores(&s.vault.Config)
 	must(s.restore(s.saved.Bytes(), journals...))
-	s.noError(s.vault.Gate.PromoteStore(s.Context()))
+	s.noError(s.vault.Gate.PromoteRestoredStore(s.Context()))
 	s.AdvanceClock(time.Minute)
 	s.ExpireCaches()
 }
@@ -111,7 +111,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 				s.restoreWith(journal)
 				s.wantReserved()
 				s.noError(s.assign(s.Passport(), "accounts/1"))
-				s.contains(fmt.Sprint(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
+				s.contains(fmt.Sprint(must(s.vault.Gate.FindOrphans(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
 				if moved {
 					s.wantReason(vault.Conflict, s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 				} else {
@@ -133,7 +133,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 	}
 }
 
-func TestEraseDeletesFolderAssignedAfterRestoredBackup(t *testing.T) {
+func TestEraseDeletesFolderMissingFromRestoredBackup(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.alice, s.folder))
@@ -143,7 +143,7 @@ func TestEraseDeletesFolderAssignedAfterRestoredBackup(t *testing.T) {
 	})
 }
 
-func TestLostFolderAssignmentCanBeRepeatedOrUndone(t *testing.T) {
+func TestRepairOfFolderAssignmentLostInRestore(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.carol, s.folder))
@@ -151,7 +151,7 @@ func TestLostFolderAssignmentCanBeRepeatedOrUndone(t *testing.T) {
 
 		s.restoreWith(journal)
 		s.noError(s.assign(s.carol, s.folder))
-		s.equal("orphans", len(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), 0)
+		s.equal("orphans", len(must(s.vault.Gate.FindOrphans(s.Context(), s.carol.ID))), 0)
 
 		s.restoreWith(journal)
 		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
@@ -261,7 +261,7 @@ func TestEraseAfterRestoreDeletesFolderIfOwnerIsCertain(t *testing.T) {
 	})
 }
 
-func TestEraseDeletesFolderOnceOwnerIsConfirmed(t *testing.T) {
+func TestEraseDeletesFolderAfterOwnerIsConfirmed(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -274,7 +274,7 @@ func TestEraseDeletesFolderOnceOwnerIsConfirmed(t *testing.T) {
 	})
 }
 
-func TestAddFolderConfirmsOwnerWhosePassportIsClosed(t *testing.T) {
+func TestFolderOwnerCanBeConfirmedAfterPassportDeactivation(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()

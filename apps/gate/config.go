@@ -64,7 +64,7 @@ type Config struct {
 	// journal. A backup writes its file list to TempDir too, unless the environment variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate start once even though data written before this time is missing: see ErrWrongStore. Setting it
+	// AcceptLoss lets the gate start once even though data written before this time is missing: see ErrDataMissing. Setting it
 	// deletes nothing. The time must not be in the future, and has no effect once it is a day old.
 	AcceptLoss time.Time
 
@@ -106,7 +106,7 @@ type Settings struct {
 	Limits
 
 	// Outage limits how long grants keep allowing reads while a country's registry is unreachable: it is the maximum age of the
-	// last proof. Its upper bound is well below tokens.MaxStaleKeyAge, so that a holder can always revoke a grant that still allows
+	// last proof. Its upper bound is well below tokens.MaxKeyProofAgeDuringOutage, so that a holder can always revoke a grant that still allows
 	// reads.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
@@ -185,14 +185,14 @@ func (c *Config) complete() error {
 	}
 
 	r := &c.Resolver
-	r.MaxStale = tokens.MaxStaleKeyAge
+	r.MaxStale = tokens.MaxKeyProofAgeDuringOutage
 	r.Backoff = true
 	if r.Timeout == 0 {
 		r.Silence = cmp.Or(r.Silence, 3*time.Second)
 		r.Timeout = resolver.GenerousTimeout
 	}
 	if r.Transport == nil {
-		r.Transport = outbound.Failover(registryclient.NewTransport())
+		r.Transport = outbound.WrapWithFailover(registryclient.NewTransport())
 	}
 	if r.Now == nil {
 		r.Now = time.Now

@@ -17,7 +17,7 @@ type (
 	Invitation = accounts.Invitation
 )
 
-// The arguments and results of Customers.InviteAll.
+// The arguments and results of Customers.IssueInvitations.
 type (
 	InvitationBatch   = folders.InvitationBatch
 	InvitationRequest = accounts.InvitationRequest
@@ -25,17 +25,17 @@ type (
 	InvitationResult  = folders.InvitationResult
 )
 
-// MaxInvitedFolders is the maximum number of folders in one invitation.
-const MaxInvitedFolders = folders.MaxInvitedFolders
+// MaxFoldersPerInvitation is the maximum number of folders in one invitation.
+const MaxFoldersPerInvitation = folders.MaxFoldersPerInvitation
 
 // Customer is the provider's view of a passport that has, or had, a folder in this vault.
 type Customer struct {
 	Passport registry.ID `json:"passport"`
 	Alias    string      `json:"alias"` // replaces the passport ID in the server log
 	Profile
-	Status string            `json:"status"` // active, left, blocked, removed or erasing
-	Since  time.Time         `json:"since,omitzero"`
-	Away   []CustomerAbsence `json:"away,omitzero"` // oldest first
+	Status string          `json:"status"` // active, left, blocked, removed or erasing
+	Since  time.Time       `json:"since,omitzero"`
+	Away   []AbsencePeriod `json:"away,omitzero"` // oldest first
 
 	// Unchecked is true if Customers.Each could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
@@ -52,9 +52,9 @@ type Customer struct {
 	Months []Usage `json:"months"` // oldest first; omits months with neither traffic nor data
 }
 
-// StatusIn returns the customer's status for billing a month, such as 2026-07. A Status other than "active" or "left" is returned
+// BillingStatusInMonth returns the customer's status for billing a month, such as 2026-07. A Status other than "active" or "left" is returned
 // unchanged. For those two, the result is "left" if the customer was away for the whole month, and "active" otherwise.
-func (c Customer) StatusIn(month string) string {
+func (c Customer) BillingStatusInMonth(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status
 	}
@@ -69,18 +69,18 @@ func (c Customer) StatusIn(month string) string {
 	return "active"
 }
 
-// CustomerAbsence is a period during which a customer was away from the vault. A customer is away if they have no folder here, if
+// AbsencePeriod is a period during which a customer was away from the vault. A customer is away if they have no folder here, if
 // their passport lists none of their folders here, or if their passport is closed.
-type CustomerAbsence struct {
+type AbsencePeriod struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
 // absencesOf returns the periods during which a customer was away. An earlier release did not record when a customer's last
 // folder was deleted. If that time is missing, the absence begins with the last month in which the customer had any usage.
-func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []CustomerAbsence) {
+func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []AbsencePeriod) {
 	for _, span := range c.Away {
-		all = append(all, CustomerAbsence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
+		all = append(all, AbsencePeriod{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
 	}
 	if a.Live.Places > 0 || c.HasLeftVault() {
 		return all
@@ -91,5 +91,5 @@ func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []C
 		last, _ := time.Parse(accounts.MonthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
 	}
-	return append(all, CustomerAbsence{From: rows.TimeOrZero(from)})
+	return append(all, AbsencePeriod{From: rows.TimeOrZero(from)})
 }

@@ -42,19 +42,19 @@ type Customers struct {
 	readOnly    rows.ReadOnlyMode
 }
 
-// InviteAll issues invitations, and returns a result for each request. An invitation may name existing folders at the upstream.
+// IssueInvitations issues invitations, and returns a result for each request. An invitation may name existing folders at the upstream.
 // The holder who redeems it is assigned those folders, as with Gate.AddFolder.
-func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
+func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
 	if err := cs.readOnly.Check(); err != nil {
 		return nil, err
 	}
-	return cs.folders.Invite(ctx, batch)
+	return cs.folders.IssueInvitations(ctx, batch)
 }
 
-// RedeemedBy returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the invitation has
+// InvitationRedeemer returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the invitation has
 // not been redeemed.
-func (cs *Customers) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
-	return cs.invitations.RedeemedBy(ctx, id)
+func (cs *Customers) InvitationRedeemer(ctx context.Context, id string) (registry.ID, error) {
+	return cs.invitations.Redeemer(ctx, id)
 }
 
 // EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
@@ -76,7 +76,7 @@ func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Custom
 	}
 
 	departures := accounts.DepartureChecker{Store: cs.store, Lookups: cs.parties, Now: cs.now}
-	return departures.Each(ctx, after, func(id registry.ID, unchecked bool) error {
+	return departures.CheckEachCustomer(ctx, after, func(id registry.ID, unchecked bool) error {
 		c, err := cs.read(ctx, id)
 		if errors.Is(err, vault.NotFound) {
 			return nil

@@ -76,7 +76,7 @@ func (cs *Customers) IsSmallVault(ctx context.Context) (bool, error) {
 func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
 	if errors.Is(err, grants.ErrUndecided) { // finishing the erase needs a proof of the passport, but deleting the blobs does not
-		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunJobs(ctx)
+		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunDueJobs(ctx)
 	}
 	if err == nil && !known {
 		known, err = cs.eraser.EraseUnknown(ctx, passport, search)
@@ -88,8 +88,8 @@ func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search 
 	done := EraseResult{Known: known, Searching: !search, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx)}
 
 	// Each of these steps is useful even if an earlier one has failed.
-	failures := []error{cs.parties.Forget(passport)}
-	failures = append(failures, cs.maintenance.RunJobs(ctx)) // deletes the blobs
+	failures := []error{cs.parties.RemoveFromCaches(passport)}
+	failures = append(failures, cs.maintenance.RunDueJobs(ctx)) // deletes the blobs
 	if search && done.DeletionBlocked == nil {
 		failures = append(failures, cs.eraser.CleanFiles(ctx))
 	}

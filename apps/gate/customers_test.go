@@ -33,7 +33,7 @@ func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
 	s.noError(s.vault.Gate.Close())
 	change(&s.vault.Config)
 	s.vault.Gate = s.vault.StartAnotherGate()
-	s.vault.Serve(s.vault.Gate)
+	s.vault.SetHandler(s.vault.Gate)
 	return s.vault.Gate.Customers()
 }
 
@@ -49,7 +49,7 @@ func (s *scene) customer() gate.Customer {
 	return must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
 }
 
-func TestInvitationsSetCustomerProfileAndCanBeCancelled(t *testing.T) {
+func TestInvitationLifecycle(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -292,11 +292,11 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	s.noError(s.read(s.shopSession(live)))
 
 	// migrate makes a backup, revokes a grant, and fills the new store from the backup and the journal.
-	migrate := func(revoked *grant.Grant) (gate.Restored, error) {
+	migrate := func(revoked *grant.Grant) (gate.RestoreResult, error) {
 		var backup bytes.Buffer
 		s.noError(s.vault.Gate.Backup(ctx, &backup, false))
 		s.noError(errOf(s.holder().Revoke(ctx, revoked.Name)))
-		return gate.Migrate(ctx, &backup, rows, nil, s.vault.Config.Revocations)
+		return gate.MigrateFromBackup(ctx, &backup, rows, nil, s.vault.Config.Revocations)
 	}
 
 	if _, err := migrate(live); err == nil || !strings.Contains(err.Error(), "accepted writes") {
@@ -360,11 +360,11 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 // roundRobin sends requests to the two gates in turn.
 func (s *scene) roundRobin(gates [2]*gate.Gate) {
 	var turn atomic.Int64
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
 }
 
 // A provider's existing upstream folder may be named after its owner. The strand's path must not reveal that name.
-func TestMappedFolderGetsRandomPath(t *testing.T) {
+func TestStrandPathDoesNotRevealUpstreamFolderName(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		ctx := t.Context()
@@ -409,7 +409,7 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 	})
 }
 
-func TestBillingAndReplayTolerateCorruptCustomerRows(t *testing.T) {
+func TestGateToleratesCorruptCustomerRows(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()

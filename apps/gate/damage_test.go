@@ -207,7 +207,7 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs,
 			gate.RestoreOptions{})).Damaged, 3)
 		s.vault.Gate = s.vault.StartAnotherGate()
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 		s.equal("damaged files", s.damagedFiles(), want)
 		s.equal("content of z", must(s.get(s.holder(), "z")), "4")
 		s.equal("damaged", s.item("row").Damaged, true)
@@ -316,10 +316,10 @@ func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 
 		// A blocked account stays blocked if CBOR's true (0xf5) turns into false (0xf4).
-		s.noError(s.vault.Gate.SetBlocked(ctx, s.alice.ID, true))
+		s.noError(s.vault.Gate.SetCustomerBlocked(ctx, s.alice.ID, true))
 		s.editRow("a/"+string(s.alice.ID), func(b []byte) []byte { return bytes.Replace(b, []byte("Blocked\xf5"), []byte("Blocked\xf4"), 1) })
 		s.equal("read is refused", s.read(s.shopSession(other)) != nil, true)
-		s.noError(s.vault.Gate.SetBlocked(ctx, s.alice.ID, false))
+		s.noError(s.vault.Gate.SetCustomerBlocked(ctx, s.alice.ID, false))
 		s.noError(s.read(s.shopSession(other)))
 	})
 }

@@ -28,7 +28,7 @@ type dataHandlers struct {
 	uploads *uploads.Limiter
 	backend files.Backend
 	files   *files.Service
-	moves   *folders.Moves
+	moves   *folders.MoveService
 
 	upstream bool // the files are at an upstream
 }
@@ -108,7 +108,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	case method == http.MethodDelete:
 		return w.result(h.backend.Write(w, c.r, at, nil)) // a write without a body deletes
 	case who.Account.Blocked:
-		return rows.ErrBlocked
+		return rows.ErrCustomerBlocked
 	}
 
 	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), who.Token.Key)
@@ -162,7 +162,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 // readGranted handles a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
-	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.ChoosePathContaining(route))
+	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.NewPathChooser(route))
 	if err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.Watch(h.access.ChecksDuringTransfer(c.r.Context(), a))
+	w.Watch(h.access.NewTransferChecks(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
 		return w.result(files.ServeFilteredByShape(w, c.r, h.backend, at, p))
 	}
@@ -211,7 +211,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if c.r.Method != http.MethodPost {
 		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
 	}
-	a, err := h.access.Authorize(ctx, name, key, action, grants.ChoosePathContaining(route))
+	a, err := h.access.Authorize(ctx, name, key, action, grants.NewPathChooser(route))
 	if err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 			"and the vault chooses the file's name")
 	}
 
-	fileName, err := files.NewRecordsFileName(c.r.URL.Query(), a.Row.Content.Permission)
+	fileName, err := files.GenerateRecordFileName(c.r.URL.Query(), a.Row.Content.Permission)
 	if err != nil {
 		return err
 	}
@@ -237,6 +237,6 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if err != nil {
 		return err
 	}
-	c.w.Header().Set("Location", c.issuer.URL+at.Route())
+	c.w.Header().Set("Location", c.issuer.URL+at.RelativeURLPath())
 	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.Name, Receipt: receipt})
 }

@@ -94,7 +94,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 				// Alice is the only customer.
 				var bills []string
 				s.noError(s.vault.Gate.Customers().Each(t.Context(), "", func(c gate.Customer) error {
-					bills = append(bills, c.StatusIn("2000-01"), c.StatusIn("2000-02"), c.StatusIn("2000-03"), c.StatusIn("2000-04"))
+					bills = append(bills, c.BillingStatusInMonth("2000-01"), c.BillingStatusInMonth("2000-02"), c.BillingStatusInMonth("2000-03"), c.BillingStatusInMonth("2000-04"))
 					s.equal("unchecked", c.Unchecked, name == "has an unreachable home")
 					return nil
 				}))

@@ -116,7 +116,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(g.CheckIntegrity(ctx))
 		s.noError(g.RunMaintenance(ctx))
 		s.noError(g.Backup(ctx, &before, true))
-		s.noError(g.SetBlocked(ctx, s.alice.ID, true))
+		s.noError(g.SetCustomerBlocked(ctx, s.alice.ID, true))
 
 		// Before the erase, the search finds each trace.
 		traces := []string{string(s.alice.ID)[len("did:dcann:xz:"):], "Alice Andersson", "her-own-diary",
@@ -239,7 +239,7 @@ func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
 	})
 }
 
-func TestCompanyKeepsReceiptsWhenErasedAsCustomer(t *testing.T) {
+func TestCompanyReceiptsAfterCustomerErasure(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

@@ -90,7 +90,7 @@ func exampleProvider(endpoint string, key jws.Signer) (_ registry.ID, _ *registr
 	record := &registry.Record{
 		Kind:         registry.Organisation,
 		Name:         "Example Vault",
-		Jurisdiction: rogue.Country,
+		Jurisdiction: rogue.DefaultCountry,
 		Roles:        []registry.Role{registry.RoleProvider},
 		Keys:         []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
 		Endpoints:    []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}},

@@ -27,7 +27,7 @@ import (
 
 const (
 	TokenLife   = tokens.Lifetime
-	KeepKeys    = tokens.MaxStaleKeyAge
+	KeepKeys    = tokens.MaxKeyProofAgeDuringOutage
 	KeepDeleted = accounts.TrashRetention
 )
 
@@ -37,7 +37,7 @@ type RestoredJournal = backup.JournalReport
 
 // Invite issues one invitation without folders.
 func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
-	results, err := cs.InviteAll(ctx, InvitationBatch{Valid: valid, Requests: []InvitationRequest{{Profile: profile}}})
+	results, err := cs.IssueInvitations(ctx, InvitationBatch{Valid: valid, Requests: []InvitationRequest{{Profile: profile}}})
 	if err != nil {
 		return "", Invitation{}, err
 	}
@@ -245,7 +245,7 @@ func (g *Gate) BreakJournal() error { return g.journal.Close() }
 
 // MarkErasing begins an erase, and leaves it unfinished.
 func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
-	return g.customers.eraser.MarkErasing(ctx, passport)
+	return g.customers.eraser.MarkErasureStarted(ctx, passport)
 }
 
 // SetHeldFiles overwrites the file count, including the trash, in a passport's account.

@@ -306,7 +306,7 @@ func TestReadFailsIfReceiptCannotBeStored(t *testing.T) {
 		s := newScene(t, nil)
 		rows := &fullRows{Rows: s.vault.Config.Rows}
 		s.vault.Config.Rows = rows
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		shop := s.shopSession(s.giveGrant(nil))
 		must(shop.Token(t.Context()))
 		rows.full.Store(true)
@@ -353,7 +353,7 @@ func TestNewCustomerNeedsValidUnusedInvitation(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		s.vault.Config.Invitations = true
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		bob := s.Passport()
 		code := s.inviteFor(day)
 		late := s.inviteFor(time.Minute)
@@ -375,7 +375,7 @@ func TestNewCustomerNeedsValidUnusedInvitation(t *testing.T) {
 
 // Price and Terms are both optional. A price is "free" or an amount with currency and period, and the terms are a plain HTTPS
 // URL.
-func TestSettingsValidatePriceAndTerms(t *testing.T) {
+func TestPriceAndTermsValidation(t *testing.T) {
 	for _, c := range []struct{ price, terms, fault string }{
 		{price: "", terms: "", fault: ""},
 		{price: "free", terms: "https://vault.example", fault: ""},
@@ -397,7 +397,7 @@ func TestSettingsValidatePriceAndTerms(t *testing.T) {
 	}
 }
 
-func TestProviderManagesFoldersAndBlocksCustomers(t *testing.T) {
+func TestProviderAdminOperations(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -421,9 +421,9 @@ func TestProviderManagesFoldersAndBlocksCustomers(t *testing.T) {
 		s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 		s.equal("listed files", len(must(s.holder().Files(ctx, s.path))), 0)
 
-		s.noError(g.SetBlocked(ctx, s.alice.ID, true))
+		s.noError(g.SetCustomerBlocked(ctx, s.alice.ID, true))
 		s.wantReason(vault.Blocked, s.put("b", "b"))
-		s.noError(g.SetBlocked(ctx, s.alice.ID, false))
+		s.noError(g.SetCustomerBlocked(ctx, s.alice.ID, false))
 		s.noError(s.put("b", "four"))
 		s.equal("bytes", s.folders(gate.FolderFilter{Passport: s.alice.ID})[1].Bytes, int64(4))
 
@@ -456,7 +456,7 @@ func TestWriteWithoutResponseReportsUnknownOutcome(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()
 		s.noError(s.read(holder)) // fetches the token first, so that the write is really sent
-		s.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+		s.vault.SetHandler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 		s.equal("a write's cause", cause.Of(holder.Delete(t.Context(), s.path, "a.txt")), cause.OutcomeUnknown)
 		s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
 	})

@@ -35,9 +35,9 @@ import (
 // deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
 // called the issuer, and the id of its key) comes from the provider's record in the registry.
 
-// ErrWrongStore means that the store, the journal, the files directory, the bucket or the upstream is missing data that the gate
+// ErrDataMissing means that the store, the journal, the files directory, the bucket or the upstream is missing data that the gate
 // once had. See Config.AcceptLoss.
-var ErrWrongStore = rollback.ErrWrongStore
+var ErrDataMissing = rollback.ErrDataMissing
 
 // Gate is the HTTP handler of a vault. It is safe for concurrent use.
 type Gate struct {
@@ -57,7 +57,7 @@ type Gate struct {
 	grants      *grants.Service
 	trash       *trash.Bin
 	backend     files.Backend
-	moves       *folders.Moves
+	moves       *folders.MoveService
 	files       *files.Service
 	damages     *damage.Tracker
 	upstream    files.UpstreamFolders
@@ -81,7 +81,7 @@ type Gate struct {
 // New returns a gate, and starts its background work. It does not wait for a registry: the gate responds with 503 until it has
 // verified the provider's record for the first time. The caller must call Close.
 //
-// The error is ErrWrongStore if the stores are missing data that the gate once had.
+// The error is ErrDataMissing if the stores are missing data that the gate once had.
 func New(ctx context.Context, c Config) (*Gate, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
@@ -212,6 +212,6 @@ func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { retu
 // KeyWarnings returns a warning if the gate cannot yet switch to the key from Config.ReloadKey.
 func (g *Gate) KeyWarnings() []string { return g.provider.KeyWarnings() }
 
-// RotationKeysChanged reports whether the provider's rotation keys have changed in the last 72 hours, which may indicate a stolen
+// RotationKeysChangedRecently reports whether the provider's rotation keys have changed in the last 72 hours, which may indicate a stolen
 // key.
-func (g *Gate) RotationKeysChanged() bool { return g.provider.RotationKeysChanged() }
+func (g *Gate) RotationKeysChangedRecently() bool { return g.provider.RotationKeysChangedRecently() }

@@ -273,10 +273,10 @@ func (s *scene) restoreFrom(backup []byte) {
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 	s.CreateMissingStores(&s.vault.Config)
 	must(gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
-	s.vault.Serve(s.vault.StartAnotherGate())
+	s.vault.SetHandler(s.vault.StartAnotherGate())
 }
 
-func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
+func TestRestoreRewindsGrantFeedOnlyToBackupTime(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		wait := func(d time.Duration) { // AdvanceClock alone is not enough, because a restore reads time.Now
@@ -368,7 +368,7 @@ func TestGrantFeedKeepsPositionAfterRollbackAndMigration(t *testing.T) {
 		t.Cleanup(func() { rows.Close() })
 		time.Sleep(2 * time.Minute)
 		s.AdvanceClock(0)
-		must(gate.Migrate(t.Context(), &backup, rows, nil, s.vault.Config.Revocations))
+		must(gate.MigrateFromBackup(t.Context(), &backup, rows, nil, s.vault.Config.Revocations))
 
 		s.restart(func(c *gate.Config) {
 			c.ReadOnly = false

@@ -54,7 +54,7 @@ func TestGrantAllowsReadsUntilRevoked(t *testing.T) {
 }
 
 // Depositing a grant again returns the same receipt, with 200 instead of 201. A trailing line break is ignored.
-func TestDepositCanBeRepeated(t *testing.T) {
+func TestGrantDepositIsIdempotent(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := must(s.draft().Sign(s.alice.Grant))
@@ -202,7 +202,7 @@ func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 }
 
 // Only the holder can replace a grant. The successor must already be deposited, and must name the old grant as its predecessor.
-func TestReplacingGrantRequiresHolderAndDepositedSuccessor(t *testing.T) {
+func TestGrantReplacementPreconditions(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
 		ctx := t.Context()
@@ -248,7 +248,7 @@ func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
 func (s *scene) addSiblingGate() {
 	var turn atomic.Int64
 	gates := []*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
 }
 
 func TestNoReadSucceedsAfterRevocationIsAcknowledged(t *testing.T) {
@@ -311,7 +311,7 @@ func TestRevocationAbortsRunningTransfers(t *testing.T) {
 		synctest.Wait() // until the gate is reading the upload
 
 		// Revoke at another gate on the same store.
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		must(s.holder().Revoke(ctx, g.Name))
 		if n, err := io.Copy(io.Discard, download.Body); err == nil || n == size {
 			t.Fatalf("got %d bytes, and %v, want a transfer that breaks off", n, err)
@@ -357,17 +357,17 @@ func TestSiblingGatesShareVerifiedRecords(t *testing.T) {
 		s := newScene(t, nil)
 		sibling := s.vault.StartAnotherGate()
 		thief := s.holder()
-		s.vault.Serve(sibling)
+		s.vault.SetHandler(sibling)
 		s.noError(s.read(thief))
 
 		// Only the first gate sees that Alice replaces the stolen key, and adds a strand.
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 		s.alice.Keys = s.alice.Keys[:1]
 		s.alice.Auth = s.alice.AddKey("auth-1", registry.UseAuth, jws.ES256)
 		s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
 		g := s.giveGrant(nil)
 
-		s.vault.Serve(sibling)
+		s.vault.SetHandler(sibling)
 		s.wantReason(grant.KeyGone, s.read(thief))
 		s.noError(s.read(s.shopSession(g)))
 	})

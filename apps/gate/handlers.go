@@ -37,7 +37,7 @@ type handlers struct {
 	grants   *grants.Service
 	trash    *trash.Bin
 	folders  *folders.Service
-	moves    *folders.Moves
+	moves    *folders.MoveService
 	now      func() time.Time
 	features []vault.Feature
 	config   *Config
@@ -88,7 +88,7 @@ func (h *handlers) folder(c *call, id string) error {
 		return err
 	}
 
-	if err := folders.CheckMove(request); err != nil {
+	if err := folders.ValidateMoveRequest(request); err != nil {
 		return err
 	}
 

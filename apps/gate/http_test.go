@@ -170,7 +170,7 @@ func (b *failingBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser
 }
 
 // While the file storage is down, the gate stays ready with a warning, and tells clients to retry.
-func TestBucketOutageGivesWarningAnd503(t *testing.T) {
+func TestGateReturns503DuringBucketOutage(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}
@@ -179,7 +179,7 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 		defer log.Close()
 		s.vault.Config.Log = slog.New(slog.NewTextHandler(log, nil))
 		g := s.vault.StartAnotherGate()
-		s.vault.Serve(g)
+		s.vault.SetHandler(g)
 
 		warns := func(of string) {
 			t.Helper()

@@ -45,7 +45,7 @@ func requestFor(account string, folders ...string) gate.InvitationRequest {
 // inviteList sends the requests as one batch, with a new run ID.
 func (s *scene) inviteList(requests ...gate.InvitationRequest) []gate.InvitationResult {
 	batch := gate.InvitationBatch{Requests: requests, Valid: day, Run: rows.RandomName()}
-	return must(s.vault.Gate.Customers().InviteAll(s.Context(), batch))
+	return must(s.vault.Gate.Customers().IssueInvitations(s.Context(), batch))
 }
 
 func (s *scene) inviteTo(account string, folders ...string) gate.InvitationResult {
@@ -109,7 +109,7 @@ func TestInvitationListIsCheckedRowByRow(t *testing.T) {
 	})
 }
 
-func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
+func TestFolderIsReleasedWhenItsInvitationEnds(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		cancelled := s.inviteTo("anna", "a/1")
@@ -130,7 +130,7 @@ func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
 	})
 }
 
-func TestRecoveringInvitationBatchIssuesNoNewCodes(t *testing.T) {
+func TestInvitationBatchRecoveryDoesNotIssueNewCodes(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
@@ -138,7 +138,7 @@ func TestRecoveringInvitationBatchIssuesNoNewCodes(t *testing.T) {
 		code := s.inviteList(issued)[0].Code
 
 		batch := gate.InvitationBatch{Requests: []gate.InvitationRequest{issued, lost}, Valid: day, Recover: true}
-		results := must(s.vault.Gate.Customers().InviteAll(t.Context(), batch))
+		results := must(s.vault.Gate.Customers().IssueInvitations(t.Context(), batch))
 		s.equal("the issued code", results[0].Code, code)
 		s.equal("the other code", results[1].Code, "")
 		s.equal("invitations", len(s.invitations()), 1)
@@ -182,7 +182,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 
 // A 0.21.0 wallet sends whatever invitation code it has with its request to create a folder. The gate must reject that request if
 // the invitation carries folders, even if the gate does not require invitations.
-func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
+func TestCreateFolderRejectsInvitationForExistingFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		code := s.inviteTo("anna", "a/1").Code
@@ -203,7 +203,7 @@ func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 		// A current wallet does not send the code to a different vault.
 		other := s.Vault(nil)
 		session := bob.SessionAt(other)
-		other.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another vault has got a request") }))
+		other.SetHandler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another vault has got a request") }))
 		s.wantReason(vault.Invalid, errOf(session.Place(t.Context(), "new", code)))
 		s.noError(errOf(s.redeem(bob, code)))
 	})
@@ -304,7 +304,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 
 	thief := s.Passport()
 	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
-	s.equal("the redemption in the backup", must(s.vault.Gate.Customers().RedeemedBy(ctx, early.ID)), s.alice.ID)
+	s.equal("the redemption in the backup", must(s.vault.Gate.Customers().InvitationRedeemer(ctx, early.ID)), s.alice.ID)
 
 	if loss == "restore without journal" { // any code may have been used, so all must be reissued
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, open.Code)))

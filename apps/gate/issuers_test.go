@@ -157,7 +157,7 @@ func TestFormerGateURLStopsWorkingAfterGracePeriod(t *testing.T) {
 	}
 }
 
-func TestAssertionForAnotherListedURLIsRefused(t *testing.T) {
+func TestGateRejectsAssertionForDifferentEndpoint(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newMovingVault(t, oldURL)
 		s.list(newURL, otherURL, oldURL)

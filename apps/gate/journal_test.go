@@ -70,7 +70,7 @@ type journalScene struct {
 // newJournalScene returns a journalScene that runs on synctest's clock. The second argument is the upstream that stores the
 // files, or nil.
 func newJournalScene(t *testing.T, behind *upstream.Client) *journalScene {
-	return journalSceneIn(gatetest.NewInBubble(t), behind)
+	return journalSceneIn(gatetest.NewForSynctest(t), behind)
 }
 
 func journalSceneIn(w *gatetest.World, behind *upstream.Client) *journalScene {
@@ -93,7 +93,7 @@ func (s *journalScene) start(journal string) *gate.Gate {
 
 func (s *journalScene) routeTo(g *gate.Gate) *gate.Gate {
 	s.vault.Gate = g
-	s.vault.Serve(g)
+	s.vault.SetHandler(g)
 	return g
 }
 
@@ -193,7 +193,7 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 	bob, carol := s.Passport(), s.Passport()
 	bob.AddStrand(s.vault, "his", registry.Granted)
 	carol.AddStrand(s.vault, "hers", registry.Granted)
-	s.noError(s.vault.Gate.SetBlocked(ctx, carol.ID, true))
+	s.noError(s.vault.Gate.SetCustomerBlocked(ctx, carol.ID, true))
 
 	act = func() {
 		must(s.holder().Revoke(ctx, revoked.Name))
@@ -207,8 +207,8 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 		s.noError(s.holder().DeletePlace(ctx, gone.ID, gone.Path))
 		g := s.vault.Gate
 		s.noError(g.RemoveFile(ctx, s.path+"/unlawful"))
-		s.noError(g.SetBlocked(ctx, bob.ID, true))
-		s.noError(g.SetBlocked(ctx, carol.ID, false))
+		s.noError(g.SetCustomerBlocked(ctx, bob.ID, true))
+		s.noError(g.SetCustomerBlocked(ctx, carol.ID, false))
 
 		// The journal outlives an erase, so it must not name files or passports.
 		journal := string(must(os.ReadFile(s.vault.Config.Revocations)))
@@ -366,7 +366,7 @@ func TestRestartIsNotMistakenForRollback(t *testing.T) {
 	})
 }
 
-func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
+func TestGrantsArePausedUntilAllJournalsAreReplayed(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
@@ -424,8 +424,8 @@ func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 			remove("back")
 			remove("gone")
 			s.noError(gates['a'].RemoveFile(ctx, s.path+"/unlawful"))
-			s.noError(gates['a'].SetBlocked(ctx, s.alice.ID, true))
-			s.noError(s.routeTo(gates['b']).SetBlocked(ctx, s.alice.ID, false))
+			s.noError(gates['a'].SetCustomerBlocked(ctx, s.alice.ID, true))
+			s.noError(s.routeTo(gates['b']).SetCustomerBlocked(ctx, s.alice.ID, false))
 			s.undelete("back")
 			s.undelete("gone")
 			s.noError(s.put("unlawful", "another"))
@@ -538,7 +538,7 @@ func TestRevocationReceiptIsSignedAgainAfterKeyIsRetired(t *testing.T) {
 
 		// With the new key, the gate re-signs the receipts when a revocation is repeated, or when it lists the grants.
 		s.vault.Config.Key = next.Key
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		again := must(s.holder().Revoke(ctx, asked.Name))
 		s.noError(again.Verify(&s.vault.Record.Record))
 		s.equal("name", must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)

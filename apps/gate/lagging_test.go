@@ -25,7 +25,7 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
-				w := gatetest.NewInBubble(t)
+				w := gatetest.NewForSynctest(t)
 
 				// The lagging node is frozen at the registry's current state, in which Alice and the shop are not yet registered.
 				lagging := w.LaggingNodeFault(c.catchesUp)
@@ -37,7 +37,7 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 					w.SetFault(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 					sibling := s.vault.StartAnotherGate()
-					s.vault.Serve(sibling)
+					s.vault.SetHandler(sibling)
 					s.wantReason(c.want, s.read(s.shopSession(g)))
 
 					err := sibling.EachFolder(t.Context(), gate.FolderFilter{Gone: true}, func(p gate.FolderInfo) error {
@@ -67,9 +67,9 @@ func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
 		old := s.giveGrant(nil)
 		s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 		sibling := s.vault.StartAnotherGate()
-		s.vault.Serve(sibling)
+		s.vault.SetHandler(sibling)
 		s.noError(s.read(s.shopSession(old)))
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 
 		lagging := s.LaggingNodeFault(true)
 		s.shop.Accredit(registry.OrgActive, 2)
@@ -84,7 +84,7 @@ func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
 		s.AdvanceClock(5 * time.Second)
 		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
 
-		s.vault.Serve(sibling)
+		s.vault.SetHandler(sibling)
 		s.noError(s.read(s.shopSession(g)))
 		s.wantReason(grant.EpochChanged, s.read(s.shopSession(old)))
 	})

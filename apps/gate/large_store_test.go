@@ -53,7 +53,7 @@ func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal
 
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.
 func onDirectory(t *testing.T) storeScene {
-	w := gatetest.NewInBubble(t)
+	w := gatetest.NewForSynctest(t)
 	return storeSceneIn(w, w.CreateMissingStores)
 }
 
@@ -183,7 +183,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 	})
 }
 
-func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
+func TestGateCompletesEraseJobsFromEarlierRelease(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		c := s.vault.Config

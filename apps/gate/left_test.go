@@ -101,7 +101,7 @@ func TestFolderRemovalRevokesGrantsUnlessHolderHasMoved(t *testing.T) {
 	}
 }
 
-func TestRemovingMovedFolderKeepsGrantOnOtherStrand(t *testing.T) {
+func TestRemovalOfMovedFolderDoesNotRevokeMultiStrandGrant(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases)
@@ -153,7 +153,7 @@ func countBlobs(s *scene) (n int) {
 	return n
 }
 
-func TestEraseDuringOutageEndsGrantsOnceRegistryIsBack(t *testing.T) {
+func TestEraseEndsGrantsAfterRegistryRecovers(t *testing.T) {
 	for _, restored := range []string{"never", "from before the erase", "from during the erase"} {
 		for name, c := range whereabouts {
 			t.Run(name+", restored "+restored, func(t *testing.T) {
@@ -223,17 +223,17 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 // grants instead of revoking them, because a revocation would make companies delete their data.
 func TestEraseFinishesIfRegistryRespondsWithoutValidProof(t *testing.T) {
 	loseChange := func(s *scene) {
-		backup := s.Backup()
+		backup := s.SnapshotRegistry()
 		s.alice.AddStrand(s.vault, "travel", registry.Granted, gatetest.Purchases)
-		s.Restore(backup)
+		s.RestoreRegistry(backup)
 	}
 	for name, c := range map[string]struct {
 		world func(testing.TB) *gatetest.World
 		fault func(*scene)
 	}{
 		"a restore has lost a change":  {gatetest.NewWithRestorableRegistry, loseChange},
-		"the trust file lacks the log": {gatetest.NewInBubble, loseChange},
-		"a wrong proof":                {gatetest.NewInBubble, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) }},
+		"the trust file lacks the log": {gatetest.NewForSynctest, loseChange},
+		"a wrong proof":                {gatetest.NewForSynctest, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {

@@ -63,7 +63,7 @@ func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 		return !slices.Contains(c.parts, l.Part) || l.LastWrite > c.at.Unix()
 	}
 	if slices.ContainsFunc(losses, uncovered) {
-		return rollback.WrongStoreError(now, losses...)
+		return rollback.DataMissingError(now, losses...)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (c consent) use(ctx context.Context, s rows.Store) error {
 		}
 		t.Put(rows.KeyConsents, used)
 
-		if used[PartFiles] > t.LossAcceptedAt() {
+		if used[PartFiles] > t.FileLossAcceptedAt() {
 			t.Put(rows.KeyLoss, used[PartFiles])
 		}
 		return nil
@@ -102,7 +102,7 @@ func (g *Gate) JournalLossAcceptedAt(ctx context.Context) (time.Time, error) {
 func (g *Gate) SuspendGrants(cause string) {
 	const refusal = "this vault may have lost revocations, and waits for its provider: try again later"
 	g.access.BlockErr.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
-	g.suspended.Store(new(rollback.WrongStoreError(g.now(), rollback.MissingData{Part: PartJournal, Cause: cause})))
+	g.suspended.Store(new(rollback.DataMissingError(g.now(), rollback.MissingData{Part: PartJournal, Cause: cause})))
 }
 
 // CheckGrantsNotSuspended returns nil unless SuspendGrants was called. The error gives the cause, and names the flag with which

@@ -16,7 +16,7 @@ import (
 
 // A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only its name. The
 // grant's company must still be able to learn that the grant has ended, but no one else may.
-func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
+func TestCompanyCanQueryEndedGrantMissingFromBackup(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		journal := filepath.Join(t.TempDir(), "revocations")

@@ -63,7 +63,7 @@ func TestNginxForwardsOnlySupportedAdminCalls(t *testing.T) {
 	identity := []tls.Certificate{selfSigned(t, dir, "sign-up.pem", "sign-up.key")}
 	address := "127.0.0.1:" + testkit.FreePort(t)
 	local := strings.NewReplacer("listen 7432", "listen "+address, "/etc/dcann/tls", dir, "/var/lib/dcann-gate", dir)
-	storagetest.NginxProxy(t, address, local.Replace(string(must(os.ReadFile("../../docs/deploy/gate/nginx-admin.conf")))))
+	storagetest.StartNginxProxy(t, address, local.Replace(string(must(os.ReadFile("../../docs/deploy/gate/nginx-admin.conf")))))
 
 	call := func(status int, path, body string, args ...any) string {
 		t.Helper()

@@ -69,7 +69,7 @@ func TestUploadsAndQuotaErrorsPassThroughNginx(t *testing.T) {
 				dial = (&tls.Dialer{Config: client}).DialContext
 			}
 
-			log := storagetest.NginxProxy(t, address, directives)
+			log := storagetest.StartNginxProxy(t, address, directives)
 			// Disable connection reuse: nginx closes a connection whose request body it has not read, even after promising
 			// keep-alive.
 			s.Transport = &http.Transport{

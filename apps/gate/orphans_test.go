@@ -15,7 +15,7 @@ import (
 )
 
 // An orphan is stored content that no row refers to, for example after the rows are restored from an older backup.
-// TestEachBackendDetectsWrongStoreAndKeepsErasures runs this file's check functions on each kind of store.
+// TestStoreSafetyRulesApplyToEachBackend runs this file's check functions on each kind of store.
 
 // storedFiles lists what is really stored, regardless of the rows: the contents of blobs, or the file names at an upstream. It
 // omits a.txt, which the scene puts in every folder.
@@ -124,8 +124,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
 
 	// Two orphans remain: the one of unknown origin, and Bob's.
-	bobOrphans := must(g.Orphans(ctx, bob.ID))
-	all := must(g.Orphans(ctx, ""))
+	bobOrphans := must(g.FindOrphans(ctx, bob.ID))
+	all := must(g.FindOrphans(ctx, ""))
 	s.equal("orphans of Bob", len(bobOrphans), 1)
 	s.equal("all orphans", len(all), 2)
 	s.equal("the unknown orphan is traceable", all[0].Traceable, false)
@@ -170,6 +170,6 @@ func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
 
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 		s.equal("traces on disk", filesWith(root, "hello"), "")
-		s.errorIs(errOf(s.vault.Gate.Orphans(t.Context(), "")), errors.ErrUnsupported)
+		s.errorIs(errOf(s.vault.Gate.FindOrphans(t.Context(), "")), errors.ErrUnsupported)
 	})
 }

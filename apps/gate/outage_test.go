@@ -72,7 +72,7 @@ func (a *auditedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 	transport := &auditedTransport{auditor: must(witness.NewCosigner("auditor.example", testkit.Key())), last: map[string][]byte{}}
 	return newScene(t, func(c *gate.Config) {
-		home := must(c.Trust.Registry(t.Context(), rogue.Country))
+		home := must(c.Trust.Registry(t.Context(), rogue.DefaultCountry))
 		file := "log " + home.Signers.Logs()[0].Keys[0] + "\nwitness auditor " + transport.auditor.Key() + "\nquorum auditor\n"
 		transport.next = c.Resolver.Transport
 		c.Trust = must(resolver.Pinned([]byte(file), home.Nodes...))
@@ -82,7 +82,7 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 
 // During a registry outage, the age of the last proof limits what is allowed: 5 minutes for anything new, an hour for reading
 // under a grant, and a day for revoking.
-func TestProofAgeRestrictsActionsDuringRegistryOutage(t *testing.T) {
+func TestMaxProofAgeDuringRegistryOutage(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{
 		"the auditor is away": func(w http.ResponseWriter, present, _ []byte) { _, _ = w.Write(present) },

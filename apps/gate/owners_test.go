@@ -89,12 +89,12 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 		s.equal("the copy has production's timeline", s.timelineOf(g) == s.timelineOf(s.vault.Gate), false)
 	}
 	s.wantWarning(s.vault.Gate, "bucket", false)
-	s.errorIs(copies[0].PromoteStore(ctx), gate.ErrBucketInUse)
+	s.errorIs(copies[0].PromoteRestoredStore(ctx), gate.ErrBucketInUse)
 
 	// One promotion covers both gates.
 	s.stop()
 	timeline := s.timelineOf(copies[0])
-	s.noError(copies[0].PromoteStore(ctx))
+	s.noError(copies[0].PromoteRestoredStore(ctx))
 	for _, g := range copies {
 		s.equal("timeline after the promotion", s.timelineOf(g), timeline)
 	}
@@ -108,7 +108,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 
 func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		s := storeSceneIn(w, w.CreateMissingStores)
 		restored := s.withNewJournal(s.configWith(noRows))
 		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil, gate.RestoreOptions{}))
@@ -122,7 +122,7 @@ func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 
 func TestClonedGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
 		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
@@ -135,13 +135,13 @@ func TestClonedGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
 		s.AdvanceClock(day)
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "hers")
-		s.noError(s.vault.Gate.PromoteStore(t.Context()))
+		s.noError(s.vault.Gate.PromoteRestoredStore(t.Context()))
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "")
 	})
 }
 
-func TestUpgradingMovingOrAddingGateNeedsNoPromotion(t *testing.T) {
+func TestRoutineDeploymentChangesDoNotRequirePromotion(t *testing.T) {
 	// Each change starts from a stopped gate, and returns the Config of the next gate.
 	for name, change := range map[string]func(storeScene) gate.Config{
 		"upgrade":                              func(s storeScene) gate.Config { return s.withoutOwners(s.vault.Config) },

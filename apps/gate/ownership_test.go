@@ -43,7 +43,7 @@ func (d *heartbeatDir) WriteHeartbeat(_ context.Context, owner, text string) err
 }
 
 func onHeartbeatDir(t *testing.T) storeScene {
-	w := gatetest.NewInBubble(t)
+	w := gatetest.NewForSynctest(t)
 	return storeSceneIn(w, func(c *gate.Config) {
 		w.CreateMissingStores(c)
 		if own, ok := c.Blobs.(*dir.Store); ok {
@@ -133,13 +133,13 @@ func checkCopyLosesNoFile(s storeScene) {
 
 	s.wantWarning(restored, "dcann gate promote", true)
 	s.wantWarning(s.vault.Gate, "bucket", false)
-	if err := restored.PromoteStore(ctx); !errors.Is(err, gate.ErrBucketInUse) {
+	if err := restored.PromoteRestoredStore(ctx); !errors.Is(err, gate.ErrBucketInUse) {
 		s.Fatalf("a promotion beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
 	}
 
 	// Once promoted, the copy purges its trash.
 	s.stop()
-	s.noError(restored.PromoteStore(ctx))
+	s.noError(restored.PromoteRestoredStore(ctx))
 	s.noError(restored.RunMaintenance(ctx))
 	s.wantWarning(restored, "dcann gate promote", false)
 	s.equal("stored files", s.storedFiles(), "late") // an orphan, kept because it may be the holder's only copy
@@ -167,7 +167,7 @@ func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 
 		// Any gate on the same store can promote the copy.
 		c.Revocations += "-sibling"
-		s.noError(s.startIdleGate(c).PromoteStore(t.Context()))
+		s.noError(s.startIdleGate(c).PromoteRestoredStore(t.Context()))
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "")
 		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 0) // two gates that share a store are not a conflict
@@ -177,7 +177,7 @@ func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 // The backup has an unfinished erase. The copy leaves the files at the upstream server until it is promoted.
 func TestRestoredGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
 		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
@@ -193,7 +193,7 @@ func TestRestoredGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
 		s.AdvanceClock(day)
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "hers")
-		s.noError(s.vault.Gate.PromoteStore(t.Context()))
+		s.noError(s.vault.Gate.PromoteRestoredStore(t.Context()))
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "")
 	})
@@ -228,7 +228,7 @@ func TestMigrationNeedsNoPromotion(t *testing.T) {
 		s := onHeartbeatDir(t)
 		c := s.configWith(noRows)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
-		must(gate.Migrate(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
+		must(gate.MigrateFromBackup(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
 		s.start(c)
 		s.wantWarning(s.vault.Gate, "promote", false)
 	})

@@ -25,12 +25,12 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := sceneIn(gatetest.NewWithRestorableRegistry(t), nil)
 				test(s, func() func() {
-					backup := s.Backup()
+					backup := s.SnapshotRegistry()
 					return func() {
-						s.Restore(backup)
+						s.RestoreRegistry(backup)
 						s.ExpireCaches()
 						if name == "sibling" {
-							s.vault.Serve(s.vault.StartAnotherGate())
+							s.vault.SetHandler(s.vault.StartAnotherGate())
 						}
 					}
 				})
@@ -79,7 +79,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 
 // The gate trusts a record again once its holder has signed a new update, even if the record's history is shorter than before the
 // restore.
-func TestRolledBackRecordIsTrustedOnceHolderUpdatesIt(t *testing.T) {
+func TestRolledBackRecordIsTrustedAfterNextUpdate(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
 		restore := backUp()
@@ -131,7 +131,7 @@ func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
 			c.Resolver.Timeout = 0 // the gate's defaults
 		})
 		g := s.giveGrant(nil)
-		s.Restore(s.Backup())
+		s.RestoreRegistry(s.SnapshotRegistry())
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 

@@ -65,7 +65,7 @@ func (r rowCountingReader) Scan(prefix, after string, fn func(string, []byte) bo
 
 // countedScene returns a scene whose gate does no background work, and the counter of its store.
 func countedScene(t *testing.T) (*scene, *rowCounter) {
-	w := gatetest.NewInBubble(t)
+	w := gatetest.NewForSynctest(t)
 	counter := new(rowCounter)
 	s := sceneIn(w, func(c *gate.Config) {
 		w.CreateMissingStores(c)
@@ -187,7 +187,7 @@ func (s *scene) addEarlierInvitations(n int) {
 	}))
 }
 
-func TestInvitationsAreListedByPages(t *testing.T) {
+func TestInvitationListIsPaginated(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 4500
 		s, counter := countedScene(t)

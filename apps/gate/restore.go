@@ -13,7 +13,7 @@ import (
 // The options and the result of a restore or a migration.
 type (
 	RestoreOptions = backup.Options
-	Restored       = backup.Result
+	RestoreResult  = backup.Result
 )
 
 // The states in which a restore can find a revocation journal: a copy that may lack the last entries, shorter than it was at the
@@ -32,20 +32,20 @@ const (
 // the backup is lost, so they do not count against a grant's frequency limit.
 //
 // If a gate has used the bucket, Restore first watches the bucket for half a minute, and fails if that gate is still running.
-// Call Gate.PromoteStore once the restored gate replaces the original.
+// Call Gate.PromoteRestoredStore once the restored gate replaces the original.
 //
 // After a failure no gate starts on the store, and Restore can be repeated.
-func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {
+func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (RestoreResult, error) {
 	return backup.Restore(ctx, from, to, blobs, o)
 }
 
-// Migrate is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the backup. No
+// MigrateFromBackup is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the backup. No
 // writes are then lost, so holders get no warning of a loss. The path names the gate's revocation journal, which holds the
 // revocations made since the backup. The gate must start on the new stores with that same journal.
 //
 // Migrate rejects a backup that was made while the gate was writable, that refers to another journal, or that is older than the
 // gate's last write.
-func Migrate(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Restored, error) {
+func MigrateFromBackup(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, path string) (RestoreResult, error) {
 	return backup.Migrate(ctx, from, to, blobs, path)
 }
 

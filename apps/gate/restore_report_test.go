@@ -28,9 +28,9 @@ func readersOf(texts ...string) (all []io.Reader) {
 }
 
 // journalStates returns the states of a restore's journals, in alphabetical order.
-func journalStates(r gate.Restored) string {
+func journalStates(r gate.RestoreResult) string {
 	var states []string
-	for _, j := range r.Journals() {
+	for _, j := range r.JournalReports() {
 		states = append(states, string(j.State))
 	}
 	slices.Sort(states)
@@ -39,7 +39,7 @@ func journalStates(r gate.Restored) string {
 
 func TestRestorePausesGrantsUnlessJournalsAreComplete(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		s := storeSceneIn(w, w.CreateMissingStores)
 		retired := s.journalAfterRevocation()
 		s.start(s.withNewJournal(s.vault.Config))
@@ -83,7 +83,7 @@ func TestRestorePausesGrantsUnlessJournalsAreComplete(t *testing.T) {
 
 func TestRestoreDetectsTruncatedJournalOfAnotherGate(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		s := storeSceneIn(w, w.CreateMissingStores)
 		short := s.journalAfterRevocation()
 		whole := s.journalAfterRevocation()
@@ -92,7 +92,7 @@ func TestRestoreDetectsTruncatedJournalOfAnotherGate(t *testing.T) {
 
 		backup := bytes.NewReader(s.backup(false))
 		got := must(gate.Restore(t.Context(), backup, s.configWith(noRows).Rows, nil,
-			gate.RestoreOptions{Journals: readersOf(own, short)})).Journals()
+			gate.RestoreOptions{Journals: readersOf(own, short)})).JournalReports()
 		want := gate.RestoredJournal{ID: strings.Fields(short)[2], State: gate.JournalShort,
 			Size: int64(len(short)), SizeAtBackup: int64(len(whole))}
 		if !slices.Contains(got, want) {
@@ -111,7 +111,7 @@ func TestMigrationRejectsTruncatedJournal(t *testing.T) {
 		backup := bytes.NewReader(s.backup(false))
 		path := filepath.Join(t.TempDir(), "revocations")
 		s.noError(os.WriteFile(path, []byte(short), 0o600))
-		_, err := gate.Migrate(t.Context(), backup, s.configWith(noRows).Rows, nil, path)
+		_, err := gate.MigrateFromBackup(t.Context(), backup, s.configWith(noRows).Rows, nil, path)
 		if err == nil || !strings.Contains(err.Error(), "bytes, but had") {
 			t.Errorf("got %v, want a refusal that names the sizes", err)
 		}

@@ -27,7 +27,7 @@ func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 			rollBack := s.snapshot()
 			s.undelete("back")
 			s.noError(b.Close())
-			s.noError(s.routeTo(a).SetBlocked(ctx, s.alice.ID, false))
+			s.noError(s.routeTo(a).SetCustomerBlocked(ctx, s.alice.ID, false))
 			s.noError(a.Close())
 
 			// Roll back when the file is due to be purged, and start only gate "a".
@@ -50,7 +50,7 @@ func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 	})
 }
 
-func TestReplayKeepsOlderVersionIfUndeletedOneIsLost(t *testing.T) {
+func TestReplayKeepsOlderVersionIfRollbackLosesNewerVersion(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
@@ -105,7 +105,7 @@ func (s *journalScene) loseAFile() {
 
 // Gate "b" is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost
 // period.
-func TestGateStoppedDuringRollbackDetectsNextRollback(t *testing.T) {
+func TestGateDetectsRollbackAfterMissingEarlierRollback(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		a := s.vault.Gate

@@ -58,7 +58,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	}
 
 	refusal := rt.clientError(c, err)
-	requestlog.SetReason(w, string(refusal.Reason))
+	requestlog.SetFailureReason(w, string(refusal.Reason))
 	if c.status != 0 { // the response has begun
 		rt.report(c, refusal.Reason, began)
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
@@ -120,7 +120,7 @@ func (rt *router) route(c *call) error {
 		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.URL)
 	case !strings.HasPrefix(route, vault.PathReserved):
 		if c.r.Method == http.MethodPut || c.r.Method == http.MethodPost {
-			requestlog.ExpectSlow(c.w) // an upload's duration depends on the file's size
+			requestlog.SuppressSlowRequestLog(c.w) // an upload's duration depends on the file's size
 		}
 		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)

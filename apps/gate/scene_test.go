@@ -34,7 +34,7 @@ type scene struct {
 // newScene returns a scene that runs on synctest's clock. Call it inside gatetest.RunInSynctest. The configure function may be
 // nil.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
-	return sceneIn(gatetest.NewInBubble(t), configure)
+	return sceneIn(gatetest.NewForSynctest(t), configure)
 }
 
 func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {

@@ -242,7 +242,7 @@ func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
 	})
 }
 
-func TestSuccessorNeverWidensShapes(t *testing.T) {
+func TestSuccessorGrantCannotAddShapes(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		old := s.giveGrant(limitToShapes)
@@ -279,7 +279,7 @@ func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(limitToShapes)
 
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		s.wantReason(vault.NotFound, s.read(s.shopSession(g)))
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")

@@ -55,7 +55,7 @@ func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 		s.equal("the refusal says that it has ended", err.(*grant.Error).Ended, true)
 		s.wantReason(grant.Revoked, s.read(shop))
 
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		s.wantReason(grant.Revoked, s.read(shop))
 
 		time.Sleep(time.Minute) // virtual time, during which the retries to sign the receipt fail
@@ -170,7 +170,7 @@ func TestRevocationWaitsForABusySigner(t *testing.T) {
 	})
 }
 
-func TestReloadedKeyIsUsedOnlyOnceRegistered(t *testing.T) {
+func TestReloadedKeyIsNotUsedUntilRegistered(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var inFile atomic.Pointer[jws.Signer]
 		s := newScene(t, func(c *gate.Config) {

@@ -64,7 +64,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	}
 
 	// A full disk must not keep the gate from serving.
-	if err := g.claimFiles(ctx); errors.Is(err, ErrWrongStore) {
+	if err := g.claimFiles(ctx); errors.Is(err, ErrDataMissing) {
 		return err
 	} else if err != nil {
 		g.config.Log.Warn("the gate has not checked that all gates on its database keep their files in one place", "error", err)
@@ -155,7 +155,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		}
 
 		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)
-		ownership.MarkAsCopyIfBehind(t, storeRow.StoreID(), journal, lastHeartbeat)
+		ownership.MarkAsCopyIfBehindHeartbeat(t, storeRow.StoreID(), journal, lastHeartbeat)
 		t.Get(rows.KeyIdentity, &last)
 		return nil
 	})
@@ -179,7 +179,7 @@ func heartbeatAtStartup(ctx context.Context, c Config) (ownership.Heartbeat, err
 
 // checkStoreRow compares the store's gate row with the configuration.
 func checkStoreRow(storeRow rows.StoreInfo, c Config) error {
-	if err := rows.CheckFormat("the gate's store", storeRow.Format, rows.FormatNewest); err != nil {
+	if err := rows.CheckFormatVersion("the gate's store", storeRow.Format, rows.FormatNewest); err != nil {
 		return err
 	}
 
@@ -246,7 +246,7 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 			}
 			return nil
 		})
-		if err := rows.IgnoreStop(err); err != nil {
+		if err := rows.IgnoreStopIteration(err); err != nil {
 			return "", err
 		}
 	}
@@ -306,7 +306,7 @@ func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) er
 
 	scanned := 0
 	probes := 0
-	return rows.IgnoreStop(rows.EachUndamaged(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
+	return rows.IgnoreStopIteration(rows.EachUndamaged(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
 		if scanned > maxProbes*rows.PageSize { // bound the scan, because an accepted loss may skip every row
 			return rows.ErrStopIteration

@@ -47,13 +47,13 @@ var storeRules = map[string]func(storeScene){
 
 // A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore never brings back erased
 // data. Each rule runs twice: with the files in a directory, and with the files at an upstream WebDAV server.
-func TestEachBackendDetectsWrongStoreAndKeepsErasures(t *testing.T) {
+func TestStoreSafetyRulesApplyToEachBackend(t *testing.T) {
 	t.Parallel()
 	for name, rule := range storeRules {
 		for _, files := range []string{"directory", "upstream"} {
 			t.Run(name+"/"+files, func(t *testing.T) {
 				gatetest.RunInSynctest(t, func(t *testing.T) {
-					w := gatetest.NewInBubble(t)
+					w := gatetest.NewForSynctest(t)
 					rule(storeSceneIn(w, func(c *gate.Config) {
 						if files == "upstream" && c.Upstream == nil {
 							c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
@@ -68,7 +68,7 @@ func TestEachBackendDetectsWrongStoreAndKeepsErasures(t *testing.T) {
 
 func TestWrongFileStorageIsRefusedWithSharedDatabase(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		checkWrongFilesRefused(storeSceneIn(w, func(c *gate.Config) {
 			w.CreateMissingStores(c)
 			c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.SingleProcessStore
@@ -100,11 +100,11 @@ func (s storeScene) start(c gate.Config) {
 	s.stop()
 	s.vault.Config = c
 	s.vault.Gate = s.vault.StartAnotherGate()
-	s.vault.Serve(s.vault.Gate)
+	s.vault.SetHandler(s.vault.Gate)
 	s.ExpireCaches()
 }
 
-// wantStartRefused stops the gate, and expects that a start with c fails with ErrWrongStore and this text.
+// wantStartRefused stops the gate, and expects that a start with c fails with ErrDataMissing and this text.
 func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
 	s.Helper()
 	s.stop()
@@ -113,7 +113,7 @@ func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
 		if err == nil {
 			g.Close()
 		}
-		if !errors.Is(err, gate.ErrWrongStore) || !strings.Contains(err.Error(), wantText) {
+		if !errors.Is(err, gate.ErrDataMissing) || !strings.Contains(err.Error(), wantText) {
 			s.Fatalf("got %v, want a refusal that says %q", err, wantText)
 		}
 	}
@@ -132,7 +132,7 @@ func (s storeScene) restore(backup []byte, c gate.Config) {
 	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs,
 		gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
 	s.start(c)
-	s.noError(s.vault.Gate.PromoteStore(s.Context()))
+	s.noError(s.vault.Gate.PromoteRestoredStore(s.Context()))
 	s.noError(s.vault.Gate.RunMaintenance(s.Context()))
 }
 
@@ -221,7 +221,7 @@ func checkUpstreamDataLoss(s *scene) {
 		s.holder().Delete(ctx, s.path, "a.txt"),
 		s.holder().Put(ctx, next.Path, "b", textUpload("b")),
 		s.holder().DeletePlace(ctx, next.ID, next.Path),
-		errOf(s.vault.Gate.Orphans(ctx, "")),
+		errOf(s.vault.Gate.FindOrphans(ctx, "")),
 	} {
 		s.wantReason(vault.UpstreamFailed, err)
 	}
@@ -294,7 +294,7 @@ func checkAcceptLossIsScoped(s storeScene) {
 func checkStaleMigrationRefused(s storeScene) {
 	migrate := func(backup []byte, c gate.Config) error {
 		s.stop()
-		return errOf(gate.Migrate(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, c.Revocations))
+		return errOf(gate.MigrateFromBackup(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, c.Revocations))
 	}
 
 	writable, readOnly := s.vault.Config, s.vault.Config
@@ -339,8 +339,8 @@ func checkEmptiedStoreRefused(s storeScene) {
 		return err
 	}))
 
-	s.errorIs(s.vault.Gate.Checks(ctx).Err(), gate.ErrWrongStore)
-	s.errorIs(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrWrongStore)
+	s.errorIs(s.vault.Gate.Checks(ctx).Err(), gate.ErrDataMissing)
+	s.errorIs(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrDataMissing)
 	for _, err := range []error{s.read(holder), errOf(holder.Holder(ctx)), errOf(holder.Revoke(ctx, g.Name))} {
 		s.equal("reason", grant.ReasonOf(err), vault.Unavailable)
 	}
@@ -349,7 +349,7 @@ func checkEmptiedStoreRefused(s storeScene) {
 // Without customers there is nothing to lose, so a start on new, empty stores succeeds.
 func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		s := storeScene{&scene{TB: t, World: w}, w.CreateMissingStores}
 		s.vault = w.Vault(func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
 		s.start(s.configWith(noStores))
@@ -369,8 +369,8 @@ func TestSecondGateMustShareFileStorage(t *testing.T) {
 		atUpstream, ownJournal, ownFiles, acceptsLoss bool
 		want                                          error
 	}{
-		"a directory each":          {ownJournal: true, ownFiles: true, want: gate.ErrWrongStore},
-		"the first has an upstream": {atUpstream: true, ownJournal: true, ownFiles: true, want: gate.ErrWrongStore},
+		"a directory each":          {ownJournal: true, ownFiles: true, want: gate.ErrDataMissing},
+		"the first has an upstream": {atUpstream: true, ownJournal: true, ownFiles: true, want: gate.ErrDataMissing},
 		"one directory":             {ownJournal: true},
 		"one upstream":              {atUpstream: true, ownJournal: true},
 		"the same gate, moved":      {ownFiles: true},
@@ -378,7 +378,7 @@ func TestSecondGateMustShareFileStorage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
-				w := gatetest.NewInBubble(t)
+				w := gatetest.NewForSynctest(t)
 				first := w.Vault(func(c *gate.Config) {
 					if test.atUpstream {
 						c.Upstream = upstreamOf(t, webDAV(t.TempDir()))

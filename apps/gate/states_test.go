@@ -131,7 +131,7 @@ var states = []struct {
 		s.editStrand(func(d *registry.Strand) { d.Class = nil })
 		s.alice.SwapStrand(s.strand.Digest, before.Digest)
 	}, outcomes{}},
-	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.SetBlocked(s.Context(), s.alice.ID, true)) },
+	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.SetCustomerBlocked(s.Context(), s.alice.ID, true)) },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, folder: vault.Blocked})},
 
 	{"provider suspended", func(s *scene) { s.vault.Accredit(registry.OrgSuspended, 1) },
@@ -176,7 +176,7 @@ var states = []struct {
 		for _, id := range []registry.ID{s.alice.ID, s.shop.ID, s.vault.ID} {
 			s.World.SetFault(id, gatetest.RespondUnavailable)
 		}
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 	}, allButRevoking(unreachable)},
 }
 
@@ -288,7 +288,7 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 		s.equal("status of the first use", status(), http.StatusOK)
 		s.equal("status of the replay", status(), http.StatusUnauthorized)
 		sibling := s.vault.StartAnotherGate()
-		s.vault.Serve(sibling)
+		s.vault.SetHandler(sibling)
 
 		for range 4 { // until well after the assertion has expired
 			s.noError(sibling.RunMaintenance(t.Context()))
@@ -337,7 +337,7 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 		// Limit the client's address to a single registry lookup.
 		s.vault.Config.LimitLoopback = true
 		s.vault.Config.Limits.LookupsPerSecond = 1e-6
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		must(s.Passport().SessionAt(s.vault).Token(ctx))
 		stranger := s.Passport()
 		s.wantReason(vault.RateLimited, errOf(stranger.SessionAt(s.vault).Token(ctx)))
@@ -350,7 +350,7 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 
 		// Limit the client's address to a single request. Revocations are exempt from the limit.
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		s.noError(s.read(holder))
 		s.wantReason(vault.RateLimited, s.read(holder))
 		s.noError(errOf(holder.Revoke(ctx, g.Name)))

@@ -29,7 +29,7 @@ import (
 // Two gates share only a PostgreSQL server and an S3 bucket. Requests alternate between them, as behind a load balancer.
 func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	endpoint := storagetest.StartS3(t)
-	database := storagetest.Postgres(t)
+	database := storagetest.StartPostgres(t)
 	connect := func(t *testing.T, c *gate.Config, url string) {
 		rows := must(postgres.Open(t.Context(), url))
 		blobs := must(bucket.Open(t.Context(), "s3://vault/"+t.Name(), bucket.Options{Endpoint: endpoint}))
@@ -182,7 +182,7 @@ func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	c.Rows, c.Blobs = nil, nil
 	s.CreateMissingStores(c)
 	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{})))
-	s.vault.Serve(s.vault.StartAnotherGate())
+	s.vault.SetHandler(s.vault.StartAnotherGate())
 	s.ExpireCaches() // assertions from before a restore are refused
 	s.noError(s.read(s.holder()))
 }
@@ -222,7 +222,7 @@ func TestInvitationCodeIsSingleUseOnPostgres(t *testing.T) {
 	folders := []string{"a/1", "a/2", "a/3"}
 	storage := httptest.NewServer(webDAV(foldersWithFile(t, folders...)))
 	t.Cleanup(storage.Close)
-	url := storagetest.Postgres(t)(t)
+	url := storagetest.StartPostgres(t)(t)
 	connect := func(c *gate.Config) {
 		rows := must(postgres.Open(t.Context(), url))
 		t.Cleanup(func() { rows.Close() })

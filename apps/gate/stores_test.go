@@ -22,7 +22,7 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 		root := t.TempDir()
 		behind := upstreamOf(t, webDAV(root))
 		quirksOf(t, behind)
-		s := checkUpstream(gatetest.NewInBubble(t), behind)
+		s := checkUpstream(gatetest.NewForSynctest(t), behind)
 
 		// Create files directly on the server, under names that the gate cannot serve.
 		for _, name := range []string{"report%202026.pdf", "notes.meta"} {

@@ -53,7 +53,7 @@ func (s *scene) wantToken(token string, status int) {
 	s.equal("HTTP status", answer.StatusCode, status)
 }
 
-func TestNewStoreAcceptsNoPermanentTokenSecret(t *testing.T) {
+func TestNewStoreRejectsPermanentTokenSecret(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		s.equal("store format", formatOf(s.scene, s.rows), 3)
@@ -74,12 +74,12 @@ func TestTokenSecretRotatesWithoutFailingRequests(t *testing.T) {
 		last := must(s.holder().Token(t.Context())).AccessToken
 		for i := range 32 {
 			s.AdvanceClock(4 * time.Minute)
-			s.vault.Serve(gates[i%2])
+			s.vault.SetHandler(gates[i%2])
 			token := must(s.holder().Token(t.Context())).AccessToken
 			seen[string(s.storedSecrets().Tokens[0].Key)] = true
 
 			for _, g := range gates {
-				s.vault.Serve(g)
+				s.vault.SetHandler(g)
 				s.wantToken(last, http.StatusOK)
 				s.wantToken(token, http.StatusOK)
 			}
@@ -211,7 +211,7 @@ func TestBackupOmitsTokenSecret(t *testing.T) {
 		t.Cleanup(func() { restored.Close() })
 		s.noError(errOf(gate.Restore(t.Context(), &backup, restored, nil, gate.RestoreOptions{})))
 		s.vault.Config.Rows = restored
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		s.wantSecret(secret, http.StatusUnauthorized)
 		s.noError(s.read(s.holder()))
 	})

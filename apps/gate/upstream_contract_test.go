@@ -291,7 +291,7 @@ func (s *scene) moveAway() (copied int, _ error) {
 
 // The gate tests its upstream automatically, even if the operator never ran "dcann gate check". If the upstream is faulty, a move
 // must fail, and an erasure must report the folders in which files may remain.
-func TestFaultyUpstreamCausesNoDataLossInMoveOrErasure(t *testing.T) {
+func TestFaultyUpstreamDoesNotCauseDataLoss(t *testing.T) {
 	t.Parallel()
 	for mistake := range mistakes {
 		if mistake == unencodedIDs { // the gate's automatic test uses no names that need encoding
@@ -354,7 +354,7 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
 }
 
-func TestMoveProbesUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
+func TestUpstreamRequestsDuringMove(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
@@ -371,7 +371,7 @@ func TestMoveProbesUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
 
 // A small folder can move immediately. A large one must wait for the full upstream test, which continues after the request that
 // started it has returned.
-func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
+func TestMoveWaitsForSlowUpstreamCheck(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})
 		small.equal("copied files", must(small.moveAway()), 1)
@@ -383,7 +383,7 @@ func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 }
 
 // Deleting a small folder runs only the quick upstream test. The gate must still run the full test before a large folder moves.
-func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
+func TestLargeMoveRequiresFullUpstreamCheck(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
 		other := must(s.holder().Place(t.Context(), "other", ""))
@@ -458,7 +458,7 @@ func TestMoveSucceedsIfUpstreamAllowsOnlyCustomerFolders(t *testing.T) {
 }
 
 // The server allows 50 requests a second. The upstream test sends more than that in a burst, which must not fail the move.
-func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
+func TestMoveSucceedsDespiteUpstreamRateLimit(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
@@ -483,7 +483,7 @@ func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
 	}
 }
 
-func TestEraseSucceedsAfterUpstreamRepairWithoutRestart(t *testing.T) {
+func TestEraseRetrySucceedsAfterUpstreamIsRepaired(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, keepsFiles, true)
 		customers := s.vault.Gate.Customers()
@@ -497,7 +497,7 @@ func TestEraseSucceedsAfterUpstreamRepairWithoutRestart(t *testing.T) {
 	})
 }
 
-func TestGateServesFilesFromUpstreamWithoutFolderListings(t *testing.T) {
+func TestGateServesFilesIfUpstreamCannotListFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &contractServer{mistake: noFolders, files: map[string]string{}})
 		customers := s.vault.Gate.Customers()

@@ -120,7 +120,7 @@ func TestRollbackDoesNotReleaseFolderWithLeftoverFiles(t *testing.T) {
 
 		s.AdvanceClock(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.RunMaintenance(ctx))
-		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.Orphans(ctx, ""))), "[]")
+		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.FindOrphans(ctx, ""))), "[]")
 		_, err := s.vault.Gate.AddFolder(ctx, s.Passport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 		s.equal("files", server.count("/"), 1)

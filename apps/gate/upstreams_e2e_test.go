@@ -21,10 +21,10 @@ func TestUpstreamContract(t *testing.T) {
 		start  func(testing.TB) string
 		habits []string // the server's quirks, which "dcann gate check" must report
 	}{
-		{name: "nginx", start: storagetest.NginxWebDAV, habits: []string{"ignores If-None-Match", `".dot"`}},
-		{name: "Apache", start: storagetest.ApacheWebDAV, habits: []string{"labels .gz", "deletes a folder"}},
-		{name: "sabre", start: storagetest.SabreWebDAV},
-		{name: "rclone", start: storagetest.RcloneWebDAV, habits: []string{`"CASE"`}},
+		{name: "nginx", start: storagetest.StartNginxWebDAV, habits: []string{"ignores If-None-Match", `".dot"`}},
+		{name: "Apache", start: storagetest.StartApacheWebDAV, habits: []string{"labels .gz", "deletes a folder"}},
+		{name: "sabre", start: storagetest.StartSabreWebDAV},
+		{name: "rclone", start: storagetest.StartRcloneWebDAV, habits: []string{`"CASE"`}},
 		{name: "Solid", start: storagetest.StartSolidServer, habits: []string{`"a:b"`}},
 	} {
 		t.Run(server.name, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestUpstreamContract(t *testing.T) {
 			s.ExpireCaches()
 			s.noError(whole.RemoveAll(t.Context(), "vault/"))
 			checkUpstreamOutage(s)
-			s.equal("listed files", len(must(whole.ListAll(t.Context(), "vault/"))), 0)
+			s.equal("listed files", len(must(whole.ListIncludingInvalidNames(t.Context(), "vault/"))), 0)
 		})
 	}
 }

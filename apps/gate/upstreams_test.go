@@ -210,7 +210,7 @@ func checkRevisions(s *scene) {
 	s.equal("remaining rows", rowsWith(s.vault.Config.Rows, first.Series), "")
 }
 
-func TestFileRevisionIsVisibleOnlyToHolderAndErasable(t *testing.T) {
+func TestFileRevisionPrivacy(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, webDAV(t.TempDir()))
 		revision := s.revision(s.holder(), "a.txt")

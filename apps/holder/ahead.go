@@ -40,9 +40,9 @@ func (p *pending[T]) wait(ctx context.Context) (none T, _ error) {
 	}
 }
 
-// OpenForRequest is like Open, but also prefetches the proofs and gate metadata that are needed to respond to the company's
+// OpenPassportForRequest is like Open, but also prefetches the proofs and gate metadata that are needed to respond to the company's
 // request r. Call stop when the request has been handled, even after an error.
-func (dev *Device) OpenForRequest(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
+func (dev *Device) OpenPassportForRequest(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
 	stop = func() {
@@ -83,7 +83,7 @@ func (dev *Device) cachedStrands() []registry.Disclosure {
 
 // cachedRecord returns the latest record in the cached proof of id, or an empty record.
 func (dev *Device) cachedRecord(id registry.ID) *registry.Record {
-	records := walletdir.Records(dev.operationsInCachedProof(id))
+	records := walletdir.RecordsFromOperations(dev.operationsInCachedProof(id))
 	if len(records) == 0 {
 		return new(registry.Record)
 	}

@@ -38,7 +38,7 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 	if err != nil {
 		return nil, err
 	}
-	return compare.Fetch(ctx, transport, id, company, co.device.now())
+	return compare.FetchCoalition(ctx, transport, id, company, co.device.now())
 }
 
 // SubmitAnswer writes the holder's answer to the strand reserved for this coalition. After confirmation, it grants the coalition
@@ -84,7 +84,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a 
 	if err == nil && answer.Grant == nil {
 		co.device.say("%v", advice.ComparisonAnswerUnshared.Wrap(errors.New("your comparison answer stays in your vault, "+
 			"but the coalition cannot read it, because you did not approve the grant")))
-		err = walletdir.ErrDeclined
+		err = walletdir.ErrPromptDeclined
 	}
 	return answer.Grant, err
 }
@@ -144,9 +144,9 @@ func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.Coalition) (_ c
 	return answer, counts, err
 }
 
-// Withdraw revokes and deletes the holder's answers to a coalition. It does not contact the coalition, which may no
+// WithdrawAnswers revokes and deletes the holder's answers to a coalition. It does not contact the coalition, which may no
 // longer exist.
-func (co *Coalitions) Withdraw(ctx context.Context, coalition registry.ID) error {
+func (co *Coalitions) WithdrawAnswers(ctx context.Context, coalition registry.ID) error {
 	var err error = registry.Errorf(registry.NotFound, "you have given no comparison answer to %s", coalition)
 	for _, d := range co.record.strands() {
 		if compare.IsStrandID(d.Strand.ID, coalition) {

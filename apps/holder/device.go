@@ -42,7 +42,7 @@ type Device struct {
 	// Interactive is true if a user is present to answer Confirm.
 	Interactive bool
 
-	// Preview shows what an operation changes. It returns ErrDeclined if it prompts and the user declines.
+	// Preview shows what an operation changes. It returns ErrPromptDeclined if it prompts and the user declines.
 	Preview func(walletdir.Effects) error
 
 	// ReadKey reads a key file, which may be protected by a passphrase.
@@ -139,11 +139,11 @@ func newPassport(rec *record) *Passport {
 	return p
 }
 
-// agree calls Confirm, and returns ErrDeclined if the user declines.
+// agree calls Confirm, and returns ErrPromptDeclined if the user declines.
 func (dev *Device) agree(lines []string, question string) error {
 	yes, err := dev.Confirm(lines, question)
 	if err == nil && !yes {
-		return walletdir.ErrDeclined
+		return walletdir.ErrPromptDeclined
 	}
 	return err
 }
@@ -218,7 +218,9 @@ func (dev *Device) operationsInCachedProof(id registry.ID) (all []registry.Accep
 }
 
 // clocks compares this machine's clock with the registry's.
-func (dev *Device) clocks() skew.Reading { return skew.CompareClocks(dev.Wallet.Now(), dev.Client) }
+func (dev *Device) clocks() skew.ClockComparison {
+	return skew.CompareClocks(dev.Wallet.Now(), dev.Client)
+}
 
 // now returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests, sign-ins, links
 // and grants. Use the local clock (Wallet.Now) for the age of proofs, and for the timestamps of operations and of the wallet's

@@ -81,7 +81,7 @@ func (ed *StrandEditor) confirmClasses(ctx context.Context, strand registry.Stra
 
 	var lines []string
 	for _, g := range grants {
-		works := g.names(strand) && !lifecycle.IsFinal(g.Status) && g.grant.Covers(strand.Class)
+		works := g.names(strand) && !lifecycle.IsFinalStatus(g.Status) && g.grant.Covers(strand.Class)
 		if works && !g.grant.Covers(class) {
 			lines = append(lines, fmt.Sprintf("Grant %s to %s does not cover the new classes, so it will give no access to %s.",
 				g.Name, g.Company, strand.ID))

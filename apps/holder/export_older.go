@@ -49,7 +49,7 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 		defer older.Close()
 
 		deleted := ex.deletedSince(ctx, older.Made, &e.Index)
-		lack = written.MissingFrom(older, deleted)
+		lack = written.LossComparedTo(older, deleted)
 		incomplete := e.optional && e.gaps != nil
 		switch {
 		case incomplete && lack.What != "" && older.Contains(ctx, written):
@@ -58,7 +58,7 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 		case lack.Lost:
 			return outfile.CheckResult{Existing: outfile.KeepBoth, Time: e.Made}, nil
 		case lack.What != "":
-			if some := written.ReplacedFiles(older, deleted); some != nil {
+			if some := written.FilesOnlyInOlderCopy(older, deleted); some != nil {
 				if saved, err := older.ArchiveReplacedFiles(ctx, e.path, some); err == nil { // on failure, keep the whole older copy
 					replaced = saved
 					break

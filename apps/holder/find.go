@@ -23,9 +23,9 @@ func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 	return find(all, unreached, words, (*Grant).toRevoke)
 }
 
-// FindToRevoke is like Find, but also matches grants whose revocation is unconfirmed, so that repeating a command
+// FindRevocable is like Find, but also matches grants whose revocation is unconfirmed, so that repeating a command
 // selects the same grants.
-func (gr *Grants) FindToRevoke(ctx context.Context, words ...string) ([]*Grant, error) {
+func (gr *Grants) FindRevocable(ctx context.Context, words ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
 	return find(all, unreached, words, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
 }

@@ -55,7 +55,7 @@ func (g *Grant) expired(now time.Time) bool { return !g.opaque() && !now.Before(
 
 // Ended reports whether the grant has ended permanently.
 func (g *Grant) Ended() bool {
-	return g.end() != nil || lifecycle.IsFinal(g.Status)
+	return g.end() != nil || lifecycle.IsFinalStatus(g.Status)
 }
 
 // revoked reports whether the holder or the company has ended the grant without a successor.

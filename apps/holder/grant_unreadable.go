@@ -133,7 +133,7 @@ func (g *Grant) checkReadable() error {
 		"this wallet cannot read grant %s, which a newer release may have signed", g.Name), g.Name)
 }
 
-// unreadableStatus returns the status of an unreadable grant, which lifecycle.Evaluate cannot evaluate.
+// unreadableStatus returns the status of an unreadable grant, which lifecycle.EvaluateGrantStatus cannot evaluate.
 func (g *Grant) unreadableStatus(now time.Time) string {
 	switch end := g.end(); {
 	case end != nil:

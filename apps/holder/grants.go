@@ -230,9 +230,9 @@ func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[gr
 // heldEnded is the value of Grant.held for any status that a vault reports, other than live and paused.
 const heldEnded = "ended"
 
-// CheckCompanies verifies the companies of grants that have not ended, and updates the status of a grant whose company
+// RefreshCompanyStatus verifies the companies of grants that have not ended, and updates the status of a grant whose company
 // was suspended or sold. These lookups reveal the companies to the registry.
-func (gr *Grants) CheckCompanies(ctx context.Context, grants []*Grant) (failed error) {
+func (gr *Grants) RefreshCompanyStatus(ctx context.Context, grants []*Grant) (failed error) {
 	for _, g := range grants {
 		if !g.Ended() && !g.grant.Open() && !g.unreadable {
 			_, err := gr.parties.party(ctx, g.Grantee)
@@ -282,7 +282,7 @@ func (gr *Grants) assess(g *Grant) {
 	if end := g.end(); end != nil {
 		f.End = end.Event
 	}
-	status := lifecycle.Evaluate(&g.grant.Content, f)
+	status := lifecycle.EvaluateGrantStatus(&g.grant.Content, f)
 	g.Status = status.Status
 	g.movable = status.Movable
 	if g.Status == lifecycle.Unknown && gr.former.behind(g) {

@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// HeldBy returns a company's grants that may still allow access, oldest first. It queries no vault. It uses the saved
+// CachedForCompany returns a company's grants that may still allow access, oldest first. It queries no vault. It uses the saved
 // grants and the listings that this command has already fetched.
-func (gr *Grants) HeldBy(ctx context.Context, company registry.ID) []*Grant {
+func (gr *Grants) CachedForCompany(ctx context.Context, company registry.ID) []*Grant {
 	own := slices.DeleteFunc(slices.Clone(gr.store.list), func(g *Grant) bool { return g.Grantee != company || g.opaque() })
 	return slices.DeleteFunc(gr.describe(ctx, own), func(g *Grant) bool { return !g.toRevoke() })
 }
@@ -50,7 +50,7 @@ func (cs *Consent) existingGrantLines(ctx context.Context, company, provider reg
 	if !cs.grants.listed[provider] {
 		_ = cs.grants.merge(ctx, provider) // if the vault fails, uploading the new grant reports that later
 	}
-	held := cs.grants.HeldBy(ctx, company)
+	held := cs.grants.CachedForCompany(ctx, company)
 	if len(held) == 0 {
 		return nil
 	}

@@ -124,14 +124,14 @@ func (ls *IdentityLinks) WarnIfExpiring(l *IdentityLink) {
 	}
 }
 
-// IdentityLinkVault specifies the vault in which to create the strand for identity links, if that strand does not exist yet.
-type IdentityLinkVault struct {
+// IdentityLinkVaultOptions specifies the vault in which to create the strand for identity links, if that strand does not exist yet.
+type IdentityLinkVaultOptions struct {
 	Provider   registry.ID // default: the provider of the holder's other strands
 	Invitation string
 }
 
 // linksStrand creates the strand for identity links, or validates the existing one.
-func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVault) error {
+func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVaultOptions) error {
 	d, err := ls.record.strand(LinksStrand)
 	switch {
 	case err != nil:
@@ -149,7 +149,7 @@ func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVault) 
 }
 
 // Add verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
-func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at IdentityLinkVault) (*IdentityLink, error) {
+func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at IdentityLinkVaultOptions) (*IdentityLink, error) {
 	l := ls.verify(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
@@ -182,7 +182,7 @@ func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at Ident
 
 // ObtainFromAttestor lets the holder log in at an attestor, and stores the identity link that the attestor issues. The kind may
 // be empty if the attestor offers only one. The "open" callback receives the login URL, and "wait" is the timeout for the login.
-func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID, kind grant.LinkKind, at IdentityLinkVault, wait time.Duration,
+func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID, kind grant.LinkKind, at IdentityLinkVaultOptions, wait time.Duration,
 	open func(name, url string)) (*IdentityLink, error) {
 	p, err := ls.parties.party(ctx, id)
 	switch {
@@ -217,7 +217,7 @@ func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID,
 	waiting, cancel := context.WithTimeoutCause(ctx, wait,
 		registry.Errorf(registry.Unavailable, "the login timed out after %s", wait))
 	defer cancel()
-	a, err := attestor.LogIn(waiting, by, kind, func(url string) { open(p.Record.Name, url) })
+	a, err := attestor.LogInWithLocalBrowser(waiting, by, kind, func(url string) { open(p.Record.Name, url) })
 	if err != nil {
 		return nil, err
 	}

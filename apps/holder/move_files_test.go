@@ -31,7 +31,7 @@ type moveFixture struct {
 // afterFirstCopy runs a test once the source's only file, "f" with the content "first", has been copied.
 func afterFirstCopy(t *testing.T, test func(m moveFixture)) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		w := gatetest.NewInBubble(t)
+		w := gatetest.NewForSynctest(t)
 		gate := w.Vault(nil)
 		session := w.Passport().SessionAt(gate)
 		newFolder := func(name string) folder {
@@ -112,7 +112,7 @@ func TestMoveDeletesOnlyTargetFilesThatItCopied(t *testing.T) {
 
 // The last version of "f" is unreadable at the source, which reports damage. The target's older copy must not be presented as the
 // current version.
-func TestMoveRenamesOutdatedCopyIfLastVersionIsDamaged(t *testing.T) {
+func TestMoveRenamesOutdatedCopyIfSourceIsDamaged(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.put(m.source, "other", "damaged too")
 		m.damage(m.source, "other")

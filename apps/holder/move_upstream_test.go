@@ -147,7 +147,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 		server.files["/"+oldFolder+"/"+name] = content
 	}
 
-	w := gatetest.NewInBubble(t)
+	w := gatetest.NewForSynctest(t)
 	behind := rogue.Must(upstream.New(memnet.Serve(t, server).URL, upstream.Options{Transport: memnet.Transport()}))
 	old := w.Vault(func(c *gate.Config) { c.Upstream = behind })
 	next := w.Vault(nil)

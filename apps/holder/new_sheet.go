@@ -75,7 +75,7 @@ func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	replacesKey := func(o registry.Accepted) bool {
 		return o.Operation.Signer == key && o.Operation.Record != nil && !listsKey(o.Operation.Record)
 	}
-	if slices.ContainsFunc(walletdir.Records(rec.operations), listsKey) || slices.ContainsFunc(rec.withLost(nil), replacesKey) {
+	if slices.ContainsFunc(walletdir.RecordsFromOperations(rec.operations), listsKey) || slices.ContainsFunc(rec.withLost(nil), replacesKey) {
 		return n.refuse("is an earlier sheet of this passport, which somebody may have seen")
 	}
 	return nil
@@ -84,7 +84,7 @@ func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 // checkRepeatsLost does nothing unless a registry restore has lost an earlier sheet replacement. In that case, it accepts only
 // the sheet from the lost replacement, unless n.Abandon is set.
 func (n *PendingRecoverySheet) checkRepeatsLost(rec *record) error {
-	lost := walletdir.FirstKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
+	lost := walletdir.StrongestKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {
 		return nil
 	}

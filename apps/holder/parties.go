@@ -21,7 +21,7 @@ import (
 type parties struct {
 	device    *Device
 	proved    map[registry.ID]grant.Party
-	proving   map[registry.ID]*pending[grant.Party] // see OpenForRequest
+	proving   map[registry.ID]*pending[grant.Party] // see OpenPassportForRequest
 	companies map[registry.ID]string                // company names that were saved with the grants
 
 	// These fields are set only with Device.RevokeOnly.
@@ -39,7 +39,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 	p, err := ps.awaitProof(ctx, id)
 	if err != nil {
 		kept := ps.device.cachedOperations(id, err)
-		records := walletdir.Records(kept)
+		records := walletdir.RecordsFromOperations(kept)
 		if records == nil {
 			return p, err
 		}

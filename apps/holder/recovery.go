@@ -241,7 +241,7 @@ func (re *Recovery) keepPresentKeys(record *registry.Record) {
 // the keys that outrank the given key. A recovery keeps them, because they may be the holder's own.
 func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	history := re.record.replay
-	if warning := walletdir.CheckRecoverySheetNotRevived(history, re.device.Wallet.Dir); warning != nil {
+	if warning := walletdir.CheckOldRecoverySheetIsInvalid(history, re.device.Wallet.Dir); warning != nil {
 		re.device.say("WARNING: %v", warning)
 	}
 

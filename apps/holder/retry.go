@@ -87,7 +87,7 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 		return nil
 	})
 	if inDoubt && answer != nil {
-		answer.Header.Set(cause.Header, string(cause.OutcomeUnknown))
+		answer.Header.Set(cause.HeaderName, string(cause.OutcomeUnknown))
 	}
 	return answer, err
 }

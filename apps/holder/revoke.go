@@ -270,9 +270,9 @@ func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick fu
 	})
 }
 
-// QueueUnfinished records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it next lists
-// the vault's grants. QueueUnfinished returns the affected grants that this wallet knows of.
-func (rv *GrantRevoker) QueueUnfinished(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
+// QueueUnfinishedRevocations records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it next lists
+// the vault's grants. QueueUnfinishedRevocations returns the affected grants that this wallet knows of.
+func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
 	strands := rv.record.strands()
 	at := slices.IndexFunc(strands, pick)
 	if at < 0 {

@@ -3,7 +3,7 @@ package importer
 
 import "embed"
 
-// Modules contains this directory's JavaScript modules, and the Node.js command in bin.
+// JavaScriptFiles contains this directory's JavaScript modules, and the Node.js command in bin.
 //
 //go:embed *.js bin/*.js
-var Modules embed.FS
+var JavaScriptFiles embed.FS

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// DefaultRefresh is the default interval between two fetches of a company's offers.
-const DefaultRefresh = 10 * time.Minute
+// DefaultRefreshInterval is the default interval between two fetches of a company's offers.
+const DefaultRefreshInterval = 10 * time.Minute
 
 const (
 	// pace is the delay between the starts of two fetches in one country. Fetches run concurrently, so a domain that hangs does

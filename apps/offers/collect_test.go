@@ -223,7 +223,7 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 	})
 }
 
-func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
+func TestCollectorKeepsOfferListUpToDate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const day, round = 24 * time.Hour, time.Minute + time.Second
 		w := &fakeCountry{sites: map[string]site{}}
@@ -268,7 +268,7 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 	})
 }
 
-func TestFullListDropsOffersOfLargestCompanyFirst(t *testing.T) {
+func TestListLimitTrimsCompanyWithMostOffersFirst(t *testing.T) {
 	offer := strings.Repeat("x", 1000)
 	all := []Company{
 		{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},

@@ -18,12 +18,12 @@ const FetchTimeout = 10 * time.Second
 func Fetch(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
-	return Get(ctx, transport, grant.OffersURL(domain), grant.MaxOfferFile)
+	return DownloadFile(ctx, transport, grant.OffersURL(domain), grant.MaxOfferFile)
 }
 
-// Get downloads a file of at most maxBytes bytes, without following redirects. The error's kind is NotFound, TooLarge, Invalid
+// DownloadFile downloads a file of at most maxBytes bytes, without following redirects. The error's kind is NotFound, TooLarge, Invalid
 // for a redirect, or Unavailable.
-func Get(ctx context.Context, transport http.RoundTripper, url string, maxBytes int) ([]byte, error) {
+func DownloadFile(ctx context.Context, transport http.RoundTripper, url string, maxBytes int) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, registry.Errorf(registry.Invalid, "%v", err)

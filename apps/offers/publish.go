@@ -42,7 +42,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 // inForce returns the companies with their currently valid offers, and the earliest time at which an offer may expire.
 func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time) {
 	c.mu.Lock()
-	maps.DeleteFunc(c.held, func(_ registry.ID, h *held) bool { return timeutil.Between(h.fetched, now) >= c.refresh+outage })
+	maps.DeleteFunc(c.held, func(_ registry.ID, h *held) bool { return timeutil.ElapsedBetween(h.fetched, now) >= c.refresh+outage })
 	all := slices.Collect(maps.Values(c.held))
 	c.mu.Unlock()
 

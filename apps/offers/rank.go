@@ -22,8 +22,8 @@ type RankedOffer struct {
 	group string   // the currency, or empty
 }
 
-// Matches reports whether the offer matches any of the holder's wishes or tags.
-func (r RankedOffer) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
+// MatchesWishOrTag reports whether the offer matches any of the holder's wishes or tags.
+func (r RankedOffer) MatchesWishOrTag() bool { return len(r.Wishes)+len(r.Tags) > 0 }
 
 // Rank matches offers against the holder's tags and wishes, and sorts them by their value to the holder. See apps/DESIGN.md for
 // the rules. registry/client/js/matching.js implements the same ranking, and both are tested against testdata/vectors.json.

@@ -38,12 +38,12 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*AppHooks, er
 
 		starting := fmt.Errorf("the %s %w", s.Name, readiness.ErrStarting)
 		scrape := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			requestlog.Skip(w)
+			requestlog.SkipLogging(w)
 			server.WriteText(w, http.StatusServiceUnavailable, starting.Error())
 		})
 		probes := s.Probes(readiness.Operator, nil, scrape)
 		probes.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
-		_ = httpservice.ServeUntil(opening, httpservice.HTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
+		_ = httpservice.ServeUntil(opening, httpservice.NewHTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
 	})
 	return open(ctx, s)
 }
@@ -56,7 +56,7 @@ const slowOpening = 250 * time.Millisecond
 func (s *Server) listenPrivately(own *AppHooks) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {
-		private := httpservice.HTTPServer(httpservice.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
+		private := httpservice.NewHTTPServer(httpservice.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
 		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return httpservice.ServeUntil(ctx, private, l, 0, s.Log) })
 		return private
 	}

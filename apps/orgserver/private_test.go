@@ -28,7 +28,7 @@ func expectStatus(url string, want int) error {
 }
 
 // While a server opens its data, its probes report that it is alive but not ready.
-func TestSlowStartupServesProbes(t *testing.T) {
+func TestHealthProbesAreServedDuringSlowStartup(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {
 		t.Helper()

@@ -107,7 +107,7 @@ func (p *proved) public(w http.ResponseWriter, r *http.Request) {
 		parts.Public.ServeHTTP(w, r)
 		return
 	}
-	requestlog.SetReason(w, "not ready")
+	requestlog.SetFailureReason(w, "not ready")
 	server.WriteText(w, http.StatusServiceUnavailable, "not ready")
 }
 

@@ -45,10 +45,10 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 		if r.zone, err = zonewatch.Open(r.Zone, data, metrics); err != nil {
 			return err
 		}
-		r.Trust = trustfile.OverrideSigners(r.zone, r.File.Signers)
+		r.Trust = trustfile.OverrideSigners(r.zone, r.File.Trust)
 	}
 
-	fetchLog := telemetry.NewFetchLog(log, r.cache, metrics)
+	fetchLog := telemetry.NewFetchLogger(log, r.cache, metrics)
 	r.Options.Cache = r.cache
 	r.Options.OnFetch = func(c registry.Country, e *resolver.Error) {
 		r.File.Observe(c, e)
@@ -64,7 +64,7 @@ func (r *TrustedRegistries) checks(fault readiness.Level) readiness.List {
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
 		readiness.Warn.CheckFromMessages("trust", r.File.Warnings()...),
 	}
-	return append(list, zonewatch.Checks(r.zone, time.Now())...)
+	return append(list, zonewatch.ReadinessChecks(r.zone, time.Now())...)
 }
 
 // CacheDir returns the directory of the cached proofs.
@@ -83,7 +83,7 @@ func (r *TrustedRegistries) close() {
 // Countries returns the countries in the root zone or, if there is no root zone, in the trust file.
 func (r *TrustedRegistries) Countries() (all []registry.Country) {
 	if r.zone == nil {
-		for _, log := range r.File.Signers().Logs() {
+		for _, log := range r.File.Trust().Logs() {
 			all = append(all, log.Country)
 		}
 	} else if zone := r.zone.Zone(); zone != nil {

@@ -26,14 +26,14 @@ const (
 	maxBytes = 64 << 10
 )
 
-// File holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it is a JSON
+// PlainVaultFile holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it is a JSON
 // object of amounts in euros, such as {"shoes":38}.
-type File struct {
+type PlainVaultFile struct {
 	Name string
 	Text []byte
 }
 
-func readFiles(ctx context.Context, access *company.Access) (files []File, _ error) {
+func readFiles(ctx context.Context, access *company.Access) (files []PlainVaultFile, _ error) {
 	for _, location := range access.Locations() {
 		items, err := access.Files(ctx, location)
 		if err != nil {
@@ -47,7 +47,7 @@ func readFiles(ctx context.Context, access *company.Access) (files []File, _ err
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, File{item.Name, text})
+			files = append(files, PlainVaultFile{item.Name, text})
 		}
 	}
 	return files, nil

@@ -22,27 +22,27 @@ type Page struct {
 	Country string // the vault's country code, in lower case
 
 	Err  error // why Step failed, or nil
-	Step Step
+	Step FailedStep
 	Row  string // the URL of the shop's entry in the customer's wallet
 	Hint string // how to import purchases; shown if there are none yet and the grant would cover them
 
 	Purchases  []Purchase
-	Since      string // the first month granted; empty if the grant covers all months
-	Own        int    // how many of Purchases the shop has signed
-	Incomplete bool   // some records, or whole record files, were left out
-	Files      []File // set only if the grant names no shapes
+	Since      string           // the first month granted; empty if the grant covers all months
+	Own        int              // how many of Purchases the shop has signed
+	Incomplete bool             // some records, or whole record files, were left out
+	Files      []PlainVaultFile // set only if the grant names no shapes
 
 	Number, Attestor string // the customer's mobile number, and its attestor's name; empty on other pages
 
 	Accepted *grant.Offer // the offer that was just accepted, if any
 }
 
-// Step is what the customer was doing when an error occurred. The zero value stands for connecting or reading the vault.
-type Step int
+// FailedStep is what the customer was doing when an error occurred. The zero value stands for connecting or reading the vault.
+type FailedStep int
 
 // The steps that have their own error messages.
 const (
-	Buying Step = iota + 1
+	Buying FailedStep = iota + 1
 	SharingNumber
 )
 

@@ -171,7 +171,7 @@ func TestPurchaseTimesOutOnStalledVault(t *testing.T) {
 	c.shop.timeout = 50 * time.Millisecond
 	resume := make(chan struct{})
 	defer close(resume)
-	c.vault.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-resume }))
+	c.vault.SetHandler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-resume }))
 
 	began := time.Now()
 	c.visit("POST", "/buy", "may not have been saved", ">Check your purchases</a>")
@@ -183,7 +183,7 @@ func TestPurchaseTimesOutOnStalledVault(t *testing.T) {
 	}
 }
 
-func TestShopRequestsTwelveMonths(t *testing.T) {
+func TestFirstRequestedMonth(t *testing.T) {
 	if got := FirstRequestedMonth(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
 		t.Errorf("Since(31 March 2027) = %s, want 2026-04", got)
 	}

@@ -89,7 +89,7 @@ func TestPageShowsTotalAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
 	ShowHTML(answer, nil, Page{
 		Vault: "<i>Vault", Country: "xy",
-		Files: []File{
+		Files: []PlainVaultFile{
 			{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)},
 			{"b", []byte("\ufeff{\"shoes\":2}\r\n")},
 			{"c", []byte("no JSON")},

@@ -37,9 +37,9 @@ func WrapIfDiskFull(err error) error {
 	return err
 }
 
-// NewerFormatError returns the error for a store that a newer release has written. The arguments are the store's format version
+// FormatTooNewError returns the error for a store that a newer release has written. The arguments are the store's format version
 // and the version that this release supports.
-func NewerFormatError(found, known int) error {
+func FormatTooNewError(found, known int) error {
 	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
 }
 
@@ -75,13 +75,13 @@ type Reconnector interface {
 // SingleProcessStore is implemented by a Rows that only one process can open at a time, so no other gate can share it.
 type SingleProcessStore interface{ Exclusive() }
 
-// Wiper is implemented by a Rows whose file retains deleted and replaced values until Wipe overwrites them.
-type Wiper interface {
+// DeletedValueWiper is implemented by a Rows whose file retains deleted and replaced values until Wipe overwrites them.
+type DeletedValueWiper interface {
 	Wipe(ctx context.Context) error
 }
 
-// Checker is implemented by a Rows or Blobs that can check the health of its server.
-type Checker interface {
+// HealthChecker is implemented by a Rows or Blobs that can check the health of its server.
+type HealthChecker interface {
 	// Check returns an error if the server is not serving, and a warning for each server setting that endangers data.
 	Check(ctx context.Context) (warnings []string, _ error)
 }

@@ -36,12 +36,12 @@ func (t *Txn) Lock(name string) {
 
 // Get decodes a row into v, and reports whether the row exists.
 func (t *Txn) Get(key string, v any) bool {
-	value, ok := t.Bytes(key)
+	value, ok := t.GetBytes(key)
 	return ok && t.Decode(key, value, v)
 }
 
-// Bytes returns a row without decoding it, and reports whether the row exists.
-func (t *Txn) Bytes(key string) ([]byte, bool) {
+// GetBytes returns a row without decoding it, and reports whether the row exists.
+func (t *Txn) GetBytes(key string) ([]byte, bool) {
 	if t.err != nil || len(key) > MaxKeyLength {
 		return nil, false
 	}

@@ -78,7 +78,7 @@ func (h *Host) keyring(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	found, err := h.resolver.API().Find(r, id, r.URL.Query().Get("fresh") == "true")
+	found, err := h.resolver.API().FindRecord(r, id, r.URL.Query().Get("fresh") == "true")
 	if err != nil {
 		return err
 	}

@@ -139,7 +139,7 @@ func TestIdleHostRetriesScanAfterRegistryOutage(t *testing.T) {
 	})
 }
 
-func TestFailingBackgroundScansBackOffToHourly(t *testing.T) {
+func TestBackgroundScanBacksOffAfterFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startIdleHost(t, 30*time.Second)
 		s.down.Store(true)

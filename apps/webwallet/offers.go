@@ -18,7 +18,7 @@ import (
 // it only once. guarded is the transport for requests to companies' domains, and must guard against SSRF (see package fetch).
 func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
-	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)
+	offers.NewCollector(source, refresh, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)
 }
 
 func (h *Host) publishOffers(list offers.List) {
@@ -64,7 +64,7 @@ func (c companies) Companies(ctx context.Context, code registry.Country) ([]regi
 }
 
 func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
-	return c.host.resolver.FindFresh(ctx, id)
+	return c.host.resolver.FindBypassingCache(ctx, id)
 }
 
 // Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could make

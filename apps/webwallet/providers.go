@@ -45,7 +45,7 @@ func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
 			return all, err
 		},
 		prove: func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
-			r, err := server.FindFresh(ctx, id)
+			r, err := server.FindBypassingCache(ctx, id)
 			if !resolverserver.IsActive(resolver.Party(r, err), role) {
 				return provider{}, false
 			}

@@ -1,7 +1,7 @@
 // Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change. It replays every leaf
 // to check that the registry has obeyed the rules, which package audit implements. This package fetches and stores the leaves,
 // and stores the evidence if the registry breaks a rule. A witness, which only checks that the log is append-only, becomes an
-// auditor by calling [Auditor.Audit] before it cosigns.
+// auditor by calling [Auditor.AuditCheckpoint] before it cosigns.
 //
 // A checkpoint is the log's origin (its name), size and root hash, signed by the registry. The last leaf of each checkpoint is a
 // seal: a leaf that records the time and the root hash of the registry's map.
@@ -20,7 +20,7 @@
 // New leaves are written first, then the file audited, and then the state. So after a crash the state can only be behind, and the
 // missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
 //
-// Start reading at Auditor.Audit. mirror.go validates new leaves, and download.go fetches them. load.go opens or rebuilds the
+// Start reading at Auditor.AuditCheckpoint. mirror.go validates new leaves, and download.go fetches them. load.go opens or rebuilds the
 // state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored leaves, and
 // recheck.go the older ones.
 package auditor
@@ -156,10 +156,10 @@ func (a *Auditor) Close() (err error) {
 // Progress returns the progress of the latest audit. It is zero before the first.
 func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
 
-// AuditPublished fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It returns the first
+// AuditPublishedCheckpoints fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It returns the first
 // MisbehaviourError that is Final, or else the result for the newest checkpoint. Before contacting any node, it confirms or
 // dismisses any stored suspicion of a rule violation.
-func (a *Auditor) AuditPublished(ctx context.Context) error {
+func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 	if !a.status.settled.Load() {
 		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
 			return err
@@ -184,7 +184,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 	err := errs[0] // returned if every node has failed
 	for _, c := range all {
 		a.status.timelineNumber.Store(all[len(all)-1].Epoch) // from here on, Audit rejects checkpoints of older timelines
-		err = a.Audit(ctx, c.Note)
+		err = a.AuditCheckpoint(ctx, c.Note)
 		if f, found := errors.AsType[*MisbehaviourError](err); found && f.Final {
 			break
 		}
@@ -205,13 +205,13 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 	return c, nil
 }
 
-// Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew of
+// AuditCheckpoint returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew of
 // this machine's clock. If ctx ends, the progress so far is kept, and any replay of the local state continues in the background.
 //
 // The error may be a *MisbehaviourError, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong
 // signature or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are
 // corrupt.
-func (a *Auditor) Audit(ctx context.Context, signed string) error {
+func (a *Auditor) AuditCheckpoint(ctx context.Context, signed string) error {
 	receivedAt := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
 	if err == nil {

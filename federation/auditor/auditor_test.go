@@ -67,7 +67,7 @@ func (f *fixture) restart() {
 func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	f.Helper()
 	f.node.SetHandler(h)
-	err := f.AuditPublished(f.Context())
+	err := f.AuditPublishedCheckpoints(f.Context())
 	if !errors.Is(err, kind) || err != nil && !strings.Contains(err.Error(), text) {
 		f.Fatalf("audit: got %v, want %v with %q", err, kind, text)
 	}
@@ -76,7 +76,7 @@ func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 
 // file returns the path of one of the auditor's files for the current log.
 func (f *fixture) file(name string) string {
-	return rogue.Must(witness.MakeLogDir(f.config.Data, f.Origin)).File(name)
+	return rogue.Must(witness.MakeLogDir(f.config.Data, f.Origin)).FilePath(name)
 }
 
 // An interrupted audit continues after the last complete batch, without fetching the earlier tiles again.
@@ -116,32 +116,32 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
 	// Each map key is a substring of the expected finding. The parameter named earlier is a copy of the registry without its last
 	// 600 entries.
-	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.View{
-		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.View {
+	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.Snapshot{
+		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.Snapshot {
 			r.ReplaceMap(earlier)
 			return r.Seal()
 		},
-		"was not deactivated": func(r, _ *rogue.Registry) rogue.View {
+		"was not deactivated": func(r, _ *rogue.Registry) rogue.Snapshot {
 			r.EraseAlice()
 			return r.Seal()
 		},
-		"final only after 72h": func(r, _ *rogue.Registry) rogue.View {
+		"final only after 72h": func(r, _ *rogue.Registry) rogue.Snapshot {
 			r.DeactivateAlice()
 			r.Skew = time.Minute
 			r.EraseAlice()
 			return r.Seal()
 		},
-		"under its old origin": func(r, _ *rogue.Registry) rogue.View {
+		"under its old origin": func(r, _ *rogue.Registry) rogue.Snapshot {
 			r.TimelineNumber++
 			return r.Seal()
 		},
 		// These three are forks that are shorter than, as long as, and longer than the audited log of 607 leaves.
-		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.View { return earlier.Seal() },
-		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.View {
+		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.Snapshot { return earlier.Seal() },
+		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.Snapshot {
 			earlier.AppendFillerLeaves(600)
 			return earlier.Seal()
 		},
-		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.View {
+		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.Snapshot {
 			earlier.AppendFillerLeaves(900)
 			return earlier.Seal()
 		},
@@ -217,7 +217,7 @@ func TestAuditFailsOverFromFaultyNode(t *testing.T) {
 
 // The registry erases a passport a minute after its deactivation, although its policy requires 72 hours. It then stops serving
 // the policy's bundle. The auditor must use the policy that it fetched in the previous audit.
-func TestAuditorRemembersWithheldPolicy(t *testing.T) {
+func TestAuditorUsesCachedPolicyIfRegistryWithholdsIt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.DeactivateAlice()

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 // BenchmarkAudit runs "dcann audit" on a synthetic country-sized log (see ledger.addPassports), which this process serves over
 // HTTP. It prints the wall time, CPU time and peak resident memory of each run.
 func BenchmarkAudit(b *testing.B) {
-	programs := []*program{{name: "this", path: proc.Binary(b), data: b.TempDir()}}
+	programs := []*program{{name: "this", path: proc.DcannBinaryPath(b), data: b.TempDir()}}
 	if *baseline != "" {
 		programs = append(programs, &program{name: "baseline", path: *baseline, data: b.TempDir()})
 	}
@@ -87,7 +87,7 @@ type benchCountry struct {
 	*fixture
 	ledger    *ledger
 	passports []passport
-	view      rogue.View
+	view      rogue.Snapshot
 	trustFile string
 }
 
@@ -106,7 +106,7 @@ func (c *benchCountry) grow(passports int) {
 // publish appends a seal with the same map root and the current time, and serves the log.
 func (c *benchCountry) publish() {
 	g := c.ledger
-	root, _, _ := g.leaves[len(g.leaves)-1].Seal()
+	root, _, _ := g.leaves[len(g.leaves)-1].AsSeal()
 	g.now = time.Now().UnixMilli()
 	g.leaves = append(g.leaves, rogue.Must(merkle.NewSeal(root, g.timeline, g.now)))
 
@@ -116,8 +116,8 @@ func (c *benchCountry) publish() {
 }
 
 // restore starts a new log from backup. The new ledger has no map, so publish still works but grow does not.
-func (c *benchCountry) restore(backup rogue.View) {
-	c.Registry = c.Restore(c.Registry)
+func (c *benchCountry) restore(backup rogue.Snapshot) {
+	c.Registry = c.RestoreFromBackup(c.Registry)
 	c.ledger = &ledger{timeline: c.TimelineNumber, leaves: slices.Clone(backup.Leaves)}
 	c.view = c.Seal().WithLeaves(c.ledger.leaves)
 }
@@ -171,7 +171,7 @@ func (c *benchCountry) killAfterAudit(p *program) {
 	defer audit.Process.Kill()
 
 	dir := rogue.Must(witness.MakeLogDir(p.data, c.Origin))
-	testkit.RetryWithin(c, time.Hour, testkit.Condition("the end of the audit", func() bool {
+	testkit.RetryUntilOKWithin(c, time.Hour, testkit.ErrorUnless("the end of the audit", func() bool {
 		stored, _ := readStoredLog(dir)
 		return stored.size == c.view.Size
 	}))
@@ -179,7 +179,7 @@ func (c *benchCountry) killAfterAudit(p *program) {
 
 func (c *benchCountry) stateBytes(p *program) (total int64) {
 	dir := rogue.Must(witness.MakeLogDir(p.data, c.Origin))
-	for _, entry := range rogue.Must(os.ReadDir(dir.File(stateDir))) {
+	for _, entry := range rogue.Must(os.ReadDir(dir.FilePath(stateDir))) {
 		total += rogue.Must(entry.Info()).Size()
 	}
 	return total
@@ -202,6 +202,6 @@ func (c *benchCountry) liveHeap(p *program) (bytes int64, subjects int) {
 	before := heap()
 	a := New(config)
 	defer a.Close()
-	mustSucceed(a.AuditPublished(c.Context()))
+	mustSucceed(a.AuditPublishedCheckpoints(c.Context()))
 	return heap() - before, a.Progress().Subjects
 }

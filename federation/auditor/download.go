@@ -144,7 +144,7 @@ func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 
 // tile reads one full tile of leaves.
 func (l storedLog) tile(index int64) ([]merkle.Leaf, error) {
-	file, err := os.Open(l.dir.File(leavesFile))
+	file, err := os.Open(l.dir.FilePath(leavesFile))
 	if err != nil {
 		return nil, err
 	}

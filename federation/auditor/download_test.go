@@ -91,7 +91,7 @@ func TestAuditFetchesTilesConcurrentlyOnHighLatencyLink(t *testing.T) {
 			defer a.Close()
 
 			began := time.Now()
-			if err := a.AuditPublished(t.Context()); err != nil {
+			if err := a.AuditPublishedCheckpoints(t.Context()); err != nil {
 				t.Fatalf("at a node for %d requests at a time: %v", capacity, err)
 			}
 			return int(time.Since(began) / roundTrip)

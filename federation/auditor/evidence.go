@@ -33,7 +33,7 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 		f.Evidence = ""
 	}
 	if err == nil && e.Claim == audit.Rule {
-		_ = m.fs.Remove(m.dir.File(suspicionFile)) // if this fails, the file is ignored because evidence exists
+		_ = m.fs.Remove(m.dir.FilePath(suspicionFile)) // if this fails, the file is ignored because evidence exists
 	}
 	if f.Final {
 		m.failed = f

@@ -112,7 +112,7 @@ func TestForkDuringMissedKeyRotationIsRejected(t *testing.T) {
 // openWitness opens the auditor's witness with a new key.
 func (f *fixture) openWitness() (*witness.Witness, error) {
 	return witness.Open(witness.Config{
-		Data: f.config.Data, Trust: f.config.Trust, Now: time.Now, Log: slog.New(slog.DiscardHandler), Approve: f.Audit,
+		Data: f.config.Data, Trust: f.config.Trust, Now: time.Now, Log: slog.New(slog.DiscardHandler), Approve: f.AuditCheckpoint,
 		Cosigner: rogue.Must(witness.NewCosigner("auditor.example", testkit.Key())),
 	})
 }
@@ -126,7 +126,7 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	f.UpdateAlice()
 	honest := f.Seal()
 	f.node.SetHandler(honest)
-	rogue.Must(rogue.Must(f.openWitness()).Add(t.Context(), honest.WitnessRequest(0)))
+	rogue.Must(rogue.Must(f.openWitness()).AddCheckpoint(t.Context(), honest.WitnessRequest(0)))
 	audited := rogue.Must(os.ReadFile(f.file(auditedFile)))
 
 	f.restart()
@@ -141,7 +141,7 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	fork.AppendFillerLeaves(10)
 	forked := fork.Seal()
 	f.node.SetHandler(forked)
-	_, err := rogue.Must(f.openWitness()).Add(t.Context(), forked.WitnessRequest(0))
+	_, err := rogue.Must(f.openWitness()).AddCheckpoint(t.Context(), forked.WitnessRequest(0))
 	if found, ok := errors.AsType[*MisbehaviourError](err); !ok || !found.Final {
 		t.Errorf("the first checkpoint for the new key is a fork: got %v, want a final finding", err)
 	}

@@ -96,7 +96,7 @@ func (g *ledger) addRandom(n int) {
 			g.seal()
 			continue
 		case choice < 16:
-			policy := merkle.PolicyKey(string(rogue.Country))
+			policy := merkle.PolicyKey(string(rogue.DefaultCountry))
 			opening, _ := g.whole.Edit(policy)
 			g.add(merkle.TypePolicy, policy, opening.Count)
 			continue

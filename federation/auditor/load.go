@@ -34,7 +34,7 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	if err := m.checkEvidence(); err != nil {
 		return nil, err
 	}
-	if err := vfsutil.RemoveTemporary(string(dir)); err != nil {
+	if err := vfsutil.RemoveTemporaryFiles(string(dir)); err != nil {
 		return nil, err
 	}
 
@@ -55,11 +55,11 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, adviseOnFormer(errFormerFile(err), "that log's directory")
 	}
 
-	m.file, err = a.fs.OpenReadWrite(dir.File(leavesFile), vfs.WriteCategoryUnspecified)
+	m.file, err = a.fs.OpenReadWrite(dir.FilePath(leavesFile), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, err
 	}
-	m.state = auditstore.New(a.fs, dir.File(stateDir), a.config.Budget)
+	m.state = auditstore.New(a.fs, dir.FilePath(stateDir), a.config.Budget)
 	return m, nil
 }
 
@@ -98,7 +98,7 @@ func lacksKeyOf(trust *proof.Trust, signed string) bool {
 // readAudited sets m.audited and m.target from auditedFile, if that file exists.
 func (m *mirror) readAudited(trust *proof.Trust) error {
 	m.audited.Root = merkle.Log{}.Root()
-	text, err := os.ReadFile(m.dir.File(auditedFile))
+	text, err := os.ReadFile(m.dir.FilePath(auditedFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -126,9 +126,9 @@ func (m *mirror) readAudited(trust *proof.Trust) error {
 
 // errOwnFiles returns the error for damage to the auditor's own files that rebuilding the state cannot fix. Its kind is Invalid.
 func (m *mirror) errOwnFiles(why error) error {
-	remedy := "delete " + m.dir.File(auditedFile)
-	if _, err := os.Stat(m.dir.File(suspicionFile)); err == nil {
-		remedy += ", and move " + m.dir.File(suspicionFile) + " away"
+	remedy := "delete " + m.dir.FilePath(auditedFile)
+	if _, err := os.Stat(m.dir.FilePath(suspicionFile)); err == nil {
+		remedy += ", and move " + m.dir.FilePath(suspicionFile) + " away"
 	}
 	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or from a newer release: "+
 		"%v: if a newer release wrote them, run that release. Otherwise, to audit from the first log entry again, %s", why, remedy)
@@ -161,10 +161,10 @@ func (m *mirror) load(ctx context.Context) error {
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = m.state.Discard() // it may derive from the bad leaves; if Discard fails, the next load detects the damage
+		_ = m.state.DeleteState() // it may derive from the bad leaves; if Discard fails, the next load detects the damage
 		m.setActivity(0)
 		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
-			m.dir.File(leavesFile), err))
+			m.dir.FilePath(leavesFile), err))
 	}
 	if err != nil {
 		return err
@@ -212,7 +212,7 @@ func (m *mirror) openState() error {
 		}
 	}
 
-	if err := m.state.Discard(); err != nil {
+	if err := m.state.DeleteState(); err != nil {
 		return err
 	}
 	m.stale = false

@@ -53,14 +53,14 @@ type storedLog struct {
 
 func readStoredLog(dir witness.LogDir) (storedLog, error) {
 	l := storedLog{dir: dir}
-	text, err := os.ReadFile(dir.File(auditedFile))
+	text, err := os.ReadFile(dir.FilePath(auditedFile))
 	if err != nil {
 		return l, err
 	}
 
 	audited, signed, err := parseAudited(string(text))
 	if err != nil {
-		return l, cause.FileDamaged.Attach(fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err))
+		return l, cause.FileDamaged.Attach(fmt.Errorf("%s is damaged: %w", dir.FilePath(auditedFile), err))
 	}
 	l.size = audited.Size
 	l.origin = originOf(signed)
@@ -102,13 +102,13 @@ func formerLog(data, origin string) (former storedLog, skipped error) {
 // compareLogs counts the former log's leaves that the later log lacks. It ignores their indexes, because a restore can omit one
 // write and keep the writes after it.
 func compareLogs(ctx context.Context, former, later storedLog) (LostEntries, error) {
-	formerFile, err := os.Open(former.dir.File(leavesFile))
+	formerFile, err := os.Open(former.dir.FilePath(leavesFile))
 	if err != nil {
 		return LostEntries{}, err
 	}
 	defer formerFile.Close()
 
-	laterFile, err := os.Open(later.dir.File(leavesFile))
+	laterFile, err := os.Open(later.dir.FilePath(leavesFile))
 	if err != nil {
 		return LostEntries{}, err
 	}

@@ -25,7 +25,7 @@ func (f *fixture) continueFrom(backup *rogue.Registry) {
 	timeline := f.TimelineNumber + 1
 	f.Registry = backup.Fork()
 	f.TimelineNumber = timeline
-	f.Origin = proof.Origin("heir.example", rogue.Country, timeline)
+	f.Origin = proof.Origin("heir.example", rogue.DefaultCountry, timeline)
 
 	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.VerifierKey())))
 	f.restart()
@@ -33,7 +33,7 @@ func (f *fixture) continueFrom(backup *rogue.Registry) {
 
 // After a restore, FindLostEntries counts, by type, the entries that the former log had and the new log lacks. Seals are
 // excluded. The Fork method copies the registry, and the copy serves as a backup.
-func TestLossIncludesEntriesMissingAfterRestore(t *testing.T) {
+func TestLostEntriesAreCountedAfterRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 
@@ -73,7 +73,7 @@ func TestLossIncludesEntriesMissingAfterRestore(t *testing.T) {
 
 // FindLostEntries needs the auditor's own copy of the former log. It leaves LostEntries.Former empty if the auditor never audited
 // that log, and fails if the copy is truncated.
-func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
+func TestFindingLostEntriesRequiresPreRestoreLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.restore(f.Registry)
@@ -110,7 +110,7 @@ func (h *history) restoreReplacing(index, others int) {
 
 // The two logs can differ in the middle. A dishonest restore can replace an entry, after which only their seals differ. An honest
 // restore omits a write that it cannot verify, which shifts the later entries.
-func TestLossIncludesEntryDroppedFromMiddleOfLog(t *testing.T) {
+func TestLostEntryInMiddleOfLogIsCounted(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {
 		h := newHistory(t, 1)

@@ -47,7 +47,7 @@ func (m *mirror) compareLocally(c proof.Checkpoint) error {
 // state is intact and RecheckLeaves repairs the leaves.
 func (m *mirror) errDamagedLeaves(near int64) error {
 	return cause.FileDamaged.Errorf("the auditor's file %s is damaged near log entry %d: check the disk",
-		m.dir.File(leavesFile), near)
+		m.dir.FilePath(leavesFile), near)
 }
 
 // finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the last leaf of each checkpoint. It
@@ -67,7 +67,7 @@ func (m *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	}
 
 	err = readLeaves(m.file, c.Size-1, c.Size, func(last []merkle.Leaf) error {
-		root, timeline, isSeal := last[0].Seal()
+		root, timeline, isSeal := last[0].AsSeal()
 		otherTimeline := c.Epoch != 0 && timeline != c.Epoch
 		if !isSeal || otherTimeline {
 			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal "+

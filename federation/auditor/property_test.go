@@ -87,7 +87,7 @@ func (h *history) grow() {
 
 func (h *history) audit() error {
 	h.node.SetHandler(h.Seal().WithLeaves(h.leaves))
-	return h.AuditPublished(h.Context())
+	return h.AuditPublishedCheckpoints(h.Context())
 }
 
 func (h *history) expectApproval() {
@@ -216,7 +216,7 @@ func (h *history) restore() { h.restoreTo(len(h.leaves) - h.random.IntN(2*len(h.
 func (h *history) restoreTo(size int) {
 	h.expectApproval()
 	h.ledger = h.restored(size)
-	h.Registry = h.Restore(h.Registry)
+	h.Registry = h.RestoreFromBackup(h.Registry)
 	h.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + h.VerifierKey())))
 	h.SetRegistry(h.config.Trust, h.config.Nodes)
 	h.seal()

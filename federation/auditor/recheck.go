@@ -38,7 +38,7 @@ func (a *Auditor) RecheckLeaves(ctx context.Context) error {
 }
 
 func (s source) recheck(ctx context.Context, m *mirror, now time.Time) error {
-	pass, err := m.state.RecheckProgress()
+	pass, err := m.state.LeafCheckProgress()
 	if err != nil {
 		return err
 	}
@@ -56,12 +56,12 @@ func (s source) recheck(ctx context.Context, m *mirror, now time.Time) error {
 
 	pass.NextTile = end
 	if end == fullTiles {
-		pass = auditstore.RecheckProgress{Finished: now.Unix()}
+		pass = auditstore.LeafCheckProgress{Finished: now.Unix()}
 	}
 	m.rechecked = end * tileWidth
 	m.publishProgress()
 
-	if err := m.state.SetRecheckProgress(pass); err != nil {
+	if err := m.state.SetLeafCheckProgress(pass); err != nil {
 		return err
 	}
 	if end > 0 && end%flushEveryTiles == 0 {
@@ -97,7 +97,7 @@ func (m *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
 	}
 
 	m.logger.Warn("replaced damaged log entries by the registry's: check the disk",
-		"file", m.dir.File(leavesFile), "first", first, "count", len(leaves))
+		"file", m.dir.FilePath(leavesFile), "first", first, "count", len(leaves))
 	return nil
 }
 

@@ -90,7 +90,7 @@ func isTransientOSError(err error) bool {
 
 // copyFormerState replaces the empty state of m with a copy of the former log's state.
 func (a *Auditor) copyFormerState(m *mirror) error {
-	dir := m.former.dir.File(stateDir)
+	dir := m.former.dir.FilePath(stateDir)
 	if _, err := os.Stat(dir); err != nil {
 		return errFormerFile(err)
 	}
@@ -103,10 +103,10 @@ func (a *Auditor) copyFormerState(m *mirror) error {
 		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
 	}
 
-	if err := m.state.Discard(); err != nil {
+	if err := m.state.DeleteState(); err != nil {
 		return err
 	}
-	if err := former.CopyTo(m.dir.File(stateDir)); err != nil {
+	if err := former.CopyTo(m.dir.FilePath(stateDir)); err != nil {
 		return err
 	}
 	return m.state.Open()
@@ -114,7 +114,7 @@ func (a *Auditor) copyFormerState(m *mirror) error {
 
 // rewind rolls the copied state back to the prefix that both logs share, and records that prefix as audited.
 func (s source) rewind(ctx context.Context, m *mirror) error {
-	formerLeaves, err := os.Open(m.former.dir.File(leavesFile))
+	formerLeaves, err := os.Open(m.former.dir.FilePath(leavesFile))
 	if err != nil {
 		return errFormerFile(err)
 	}

@@ -32,7 +32,7 @@ func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 	f.AppendFillerLeaves(2 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 
-	f.Registry = f.Restore(backup)
+	f.Registry = f.RestoreFromBackup(backup)
 	f.SetRegistry(rogue.Must(proof.ParseLogs([]byte("log "+f.VerifierKey()))), f.config.Nodes)
 	f.UpdateAlice()
 	restored := f.Seal()
@@ -42,7 +42,7 @@ func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 		endRequest()
 		restored.ServeHTTP(w, r)
 	})
-	if err := f.Audit(request, restored.Note); !errors.Is(err, registry.Unavailable) {
+	if err := f.AuditCheckpoint(request, restored.Note); !errors.Is(err, registry.Unavailable) {
 		t.Fatalf("got %v, want Unavailable", err)
 	}
 	testkit.Eventually(t, "the rewind", func() bool {
@@ -136,7 +136,7 @@ func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 					h.Seal().WithLeaves(h.leaves).ServeHTTP(w, r)
 				}
 			})
-			if err := h.AuditPublished(t.Context()); !errors.Is(err, registry.Unavailable) {
+			if err := h.AuditPublishedCheckpoints(t.Context()); !errors.Is(err, registry.Unavailable) {
 				t.Fatalf("without tiles: got %v, want Unavailable", err)
 			}
 
@@ -197,7 +197,7 @@ func TestTransientErrorDoesNotAdviseRemovingOldLog(t *testing.T) {
 }
 
 // An auditor of the whole zone keeps all countries' logs in one data directory.
-func TestFormerLogIsFoundEvenIfAnotherIsCorrupt(t *testing.T) {
+func TestPreRestoreLogIsFoundDespiteUnrelatedCorruptLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.Seal(), nil, "")

@@ -134,7 +134,7 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 }
 
 // No Merkle hash covers the sequence numbers in the state. If a stored number is wrong, an honest update seems to break a rule.
-func TestWrongStateDoesNotAccuseHonestRegistry(t *testing.T) {
+func TestCorruptLocalStateIsNotBlamedOnRegistry(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.Seal(), nil, "")
@@ -158,7 +158,7 @@ func TestCorruptStateRowDoesNotHideRuleViolation(t *testing.T) {
 	f.expectAudit(f.Seal(), nil, "")
 	f.alterAlice(false, func(value []byte) { value[lastByteOfSeq]++ })
 
-	f.Append(merkle.TypeUpdate, merkle.RecordKey(string(f.Alice)), 2, "")
+	f.AppendLeaf(merkle.TypeUpdate, merkle.RecordKey(string(f.Alice)), 2, "")
 	f.expectAudit(f.Seal(), registry.Unverifiable, "sequence number 2: expected 1")
 }
 
@@ -231,7 +231,7 @@ func TestBackgroundCheckRestoresDamagedLeaves(t *testing.T) {
 
 	f.damageLeaf(100)
 	f.damageLeaf((tiles - 1) * tileWidth)
-	f.node.Fail(registry.NotFound)
+	f.node.RejectAllRequests(registry.NotFound)
 	if err := f.RecheckLeaves(t.Context()); !errors.Is(err, registry.Unavailable) {
 		t.Errorf("while the registry is down: got %v, want Unavailable", err)
 	}

@@ -58,7 +58,7 @@ func (m *mirror) saveSuspicion() error {
 	if m.suspicion.saved {
 		return nil
 	}
-	err := vfsutil.ReplaceOnFS(m.fs, m.dir.File(suspicionFile), m.suspicion.evidence.Line())
+	err := vfsutil.ReplaceOnFS(m.fs, m.dir.FilePath(suspicionFile), m.suspicion.evidence.Line())
 	m.suspicion.saved = err == nil
 	return err
 }
@@ -88,12 +88,12 @@ func (m *mirror) readSuspicion(trust *proof.Trust) error {
 }
 
 func readSuspicionFile(dir witness.LogDir) (e audit.Evidence, _ error) {
-	line, err := os.ReadFile(dir.File(suspicionFile))
+	line, err := os.ReadFile(dir.FilePath(suspicionFile))
 	if err != nil {
 		return e, err
 	}
 	if jws.DecodeJSON(bytes.TrimSpace(line), &e) != nil || len(e.Checkpoints) != 1 {
-		return e, fmt.Errorf("%s is malformed", dir.File(suspicionFile))
+		return e, fmt.Errorf("%s is malformed", dir.FilePath(suspicionFile))
 	}
 	return e, nil
 }
@@ -120,7 +120,7 @@ func (m *mirror) confirm(ctx context.Context) error {
 		return err
 	}
 
-	if err := m.fs.Remove(m.dir.File(suspicionFile)); err != nil {
+	if err := m.fs.Remove(m.dir.FilePath(suspicionFile)); err != nil {
 		return err
 	}
 	m.suspicion = nil

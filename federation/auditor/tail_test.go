@@ -13,7 +13,7 @@ import (
 )
 
 // expectRepair audits v, and checks that the auditor has repaired its leaves file without rebuilding its state.
-func (f *fixture) expectRepair(v rogue.View, log *bytes.Buffer, intact []byte) {
+func (f *fixture) expectRepair(v rogue.Snapshot, log *bytes.Buffer, intact []byte) {
 	f.Helper()
 	f.expectAudit(v, nil, "")
 	if !bytes.Equal(rogue.Must(os.ReadFile(f.file(leavesFile))), intact) {
@@ -78,7 +78,7 @@ func TestDamagedLeafIsRepairedBeforeItIsReplayed(t *testing.T) {
 	f.expectRepair(v, log, intact)
 }
 
-func TestRepairOfNewestLeavesWaitsForHonestNode(t *testing.T) {
+func TestLeafRepairRejectsForgedNewestLeaves(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(tileWidth + 50)

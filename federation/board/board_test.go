@@ -15,7 +15,7 @@ import (
 
 var now = time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 
-func keyOf(name string) jws.PrivateKey { return testkit.SeededKey(testkit.Seed(name)) }
+func keyOf(name string) jws.PrivateKey { return testkit.SeededKey(testkit.KeySeed(name)) }
 
 func boardOf(threshold int, members string) *Board {
 	b := &Board{Members: map[string]jws.Multikey{}, Threshold: threshold, Online: keyOf("online").Public().Multikey()}
@@ -25,7 +25,7 @@ func boardOf(threshold int, members string) *Board {
 	return b
 }
 
-func TestBoardValidatesThresholdNamesAndKeys(t *testing.T) {
+func TestBoardValidation(t *testing.T) {
 	for name, test := range map[string]struct {
 		board       *Board
 		testNetwork bool
@@ -73,7 +73,7 @@ func publishedZone(t *testing.T) *federation.Zone {
 	return zone
 }
 
-func TestMissingSignaturesReturnsMembersWhoMustSign(t *testing.T) {
+func TestMissingSignatures(t *testing.T) {
 	base := publishedZone(t)
 	for name, test := range map[string]struct {
 		board   *Board

@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file merges a CountryRequest, an operator's proposed entry, into the country's published entry in the zone. The operator's
+// This file merges a CountryChangeRequest, an operator's proposed entry, into the country's published entry in the zone. The operator's
 // commands cannot read the zone, so the proposed entry is incomplete. It may also be outdated, if the board has published other
 // changes since it was created.
 
-// CountryRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps
+// CountryChangeRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps
 // its published value. The request's keys are added to the published keys. A published key is retired only if DropKeys lists it,
 // or if a new log or a key in PolicyLogKeys replaces it.
-type CountryRequest struct {
+type CountryChangeRequest struct {
 	federation.Country
 
 	// Created is when the entry was generated. It is zero if the entry was written by hand, or by a release before 0.20.0. Such
@@ -39,9 +39,9 @@ type CountryRequest struct {
 }
 
 // Merge applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
-// The versions come from ReadVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or undo
+// The versions come from ReadPublishedVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or undo
 // a later decision of the board.
-func (e CountryRequest) Merge(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
+func (e CountryChangeRequest) Merge(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
 		return e.Country, nil, nil
@@ -73,7 +73,7 @@ func (e CountryRequest) Merge(versions []PublishedVersion) (merged federation.Co
 
 // Overwrite replaces the published country, which may be nil, with the entry, and returns the result. Unlike Merge, it inherits
 // only the required fields Operator, Contact and Accreditation, if the entry omits them.
-func (e CountryRequest) Overwrite(published *federation.Country) federation.Country {
+func (e CountryChangeRequest) Overwrite(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
 		return c
@@ -89,7 +89,7 @@ func (e CountryRequest) Overwrite(published *federation.Country) federation.Coun
 
 // takesOver reports whether the entry hands the country to a new operator: one of its logs names a Successor that the published
 // zone does not list for that log.
-func (e CountryRequest) takesOver(published *federation.Country) bool {
+func (e CountryChangeRequest) takesOver(published *federation.Country) bool {
 	return slices.ContainsFunc(e.Logs, func(l federation.Log) bool {
 		isPublished := func(old federation.Log) bool { return old.Key == l.Key && old.Successor == l.Successor }
 		return l.Successor != "" && !slices.ContainsFunc(published.Logs, isPublished)
@@ -97,7 +97,7 @@ func (e CountryRequest) takesOver(published *federation.Country) bool {
 }
 
 // checkLogs rejects an entry that lists a retired log key, or whose log is on an older timeline than the published log.
-func (e CountryRequest) checkLogs(published *federation.Country) error {
+func (e CountryChangeRequest) checkLogs(published *federation.Country) error {
 	for _, l := range e.Logs {
 		hasEnded := slices.ContainsFunc(published.Logs, func(old federation.Log) bool { return old.Key == l.Key && old.Ended })
 		if hasEnded && !l.Ended {
@@ -124,7 +124,7 @@ func lastTimeline(c *federation.Country) (last uint64) {
 }
 
 // mergeFields merges the entry's fields into the published country, except for the log keys and accreditation keys.
-func (e CountryRequest) mergeFields(published *federation.Country) federation.Country {
+func (e CountryChangeRequest) mergeFields(published *federation.Country) federation.Country {
 	merged := *published
 	merged.Operator = cmp.Or(e.Operator, published.Operator)
 	merged.Contact = cmp.Or(e.Contact, published.Contact)
@@ -142,7 +142,7 @@ func (e CountryRequest) mergeFields(published *federation.Country) federation.Co
 
 // mergeLogs returns the entry's log keys, plus the published keys of the same logs that are neither superseded nor dropped.
 // SetCountry marks all other published keys as ended.
-func (e CountryRequest) mergeLogs(versions []PublishedVersion) []federation.Log {
+func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federation.Log {
 	logs := slices.Clone(e.Logs)
 	origins := currentOrigins(&e.Country)
 	for _, old := range versions[0].Countries.Find(e.Code).Logs {
@@ -159,7 +159,7 @@ func (e CountryRequest) mergeLogs(versions []PublishedVersion) []federation.Log 
 // them, and entered the zone before any of them that belongs to the same log. DropKeys can miss such a key, because an earlier
 // policy without checkpoint keys allowed all keys. A key that entered the zone after the policy's keys is kept, because it is the
 // next key of a rotation.
-func (e CountryRequest) supersedes(old federation.Log, versions []PublishedVersion) bool {
+func (e CountryChangeRequest) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {
 		return false
@@ -173,7 +173,7 @@ func (e CountryRequest) supersedes(old federation.Log, versions []PublishedVersi
 	})
 }
 
-func (e CountryRequest) mergeAccreditation(published *federation.Country) []jws.Multikey {
+func (e CountryChangeRequest) mergeAccreditation(published *federation.Country) []jws.Multikey {
 	keys := slices.Clone(published.Accreditation)
 	for _, key := range e.Accreditation {
 		if !slices.Contains(keys, key) {
@@ -185,7 +185,7 @@ func (e CountryRequest) mergeAccreditation(published *federation.Country) []jws.
 
 // checkRevivedKeys rejects an entry with an accreditation key that the board has removed, that is, a key which only earlier
 // versions of the zone list.
-func (e CountryRequest) checkRevivedKeys(versions []PublishedVersion) error {
+func (e CountryChangeRequest) checkRevivedKeys(versions []PublishedVersion) error {
 	published := versions[0].Countries.Find(e.Code)
 	for _, key := range e.Accreditation {
 		listedIn := func(v PublishedVersion) bool {
@@ -201,7 +201,7 @@ func (e CountryRequest) checkRevivedKeys(versions []PublishedVersion) error {
 }
 
 // checkLaterChanges rejects an entry that would overwrite a field which the board has changed since the entry was created.
-func (e CountryRequest) checkLaterChanges(merged federation.Country, versions []PublishedVersion) error {
+func (e CountryChangeRequest) checkLaterChanges(merged federation.Country, versions []PublishedVersion) error {
 	if e.Created.IsZero() {
 		return nil
 	}
@@ -232,7 +232,7 @@ func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 
 // unlistedKeys returns the log and accreditation keys that the merged country has but the entry omits. It skips either kind of
 // key if the entry lists none of that kind. It also skips accreditation keys if the policy is unverified.
-func (e CountryRequest) unlistedKeys(merged federation.Country) (keys []string) {
+func (e CountryChangeRequest) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {
 			keys = append(keys, l.Key)
@@ -247,7 +247,7 @@ func (e CountryRequest) unlistedKeys(merged federation.Country) (keys []string) 
 }
 
 // notes returns messages for the board about keys that stay in the zone although the operator's registry does not use them.
-func (e CountryRequest) notes(merged federation.Country, kept []string) (s textLines) {
+func (e CountryChangeRequest) notes(merged federation.Country, kept []string) (s textLines) {
 	const howToEnd = "To end it, the operator makes an entry with --drop-key"
 	for _, key := range kept {
 		s.add("%s keeps the key %s, which its entry does not list. %s", e.Code, key, howToEnd)

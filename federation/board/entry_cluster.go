@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file builds a CountryRequest from the operator's configuration files and the responses of the running nodes.
+// This file builds a CountryChangeRequest from the operator's configuration files and the responses of the running nodes.
 
-// CountryRequestEnv holds the dependencies that the caller supplies for building a CountryRequest.
-type CountryRequestEnv struct {
+// CountryChangeRequestEnv holds the dependencies that the caller supplies for building a CountryChangeRequest.
+type CountryChangeRequestEnv struct {
 	Say   func(format string, args ...any) // reports a warning or progress
 	Retry time.Duration                    // how long to wait for a leader
 	Keys  *keyring.Keyring
@@ -28,7 +28,7 @@ type CountryRequestEnv struct {
 	Describe func(context.Context) (wire.Registry, error)               // queries the registry that a new operator has restored
 }
 
-// NodeConfig holds the settings of a registry node that are needed to build a CountryRequest.
+// NodeConfig holds the settings of a registry node that are needed to build a CountryChangeRequest.
 type NodeConfig struct {
 	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
 
@@ -41,17 +41,17 @@ type NodeConfig struct {
 // ReadNodeFunc reads the configuration file of a node.
 type ReadNodeFunc func(path string) (NodeConfig, error)
 
-// CountryRequestBuilder builds a CountryRequest from the configuration files of a country's nodes and the responses of its
+// CountryChangeRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses of its
 // endpoints.
-type CountryRequestBuilder struct {
-	env     CountryRequestEnv
+type CountryChangeRequestBuilder struct {
+	env     CountryChangeRequestEnv
 	dir     string
 	voter   NodeConfig       // a node that has the checkpoint key
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// NewCountryRequestBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
-func NewCountryRequestBuilder(env CountryRequestEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*CountryRequestBuilder, error) {
+// NewCountryChangeRequestBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
+func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*CountryChangeRequestBuilder, error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
 	var voter NodeConfig
 	var nodes []NodeConfig
@@ -74,19 +74,19 @@ func NewCountryRequestBuilder(env CountryRequestEnv, entry *federation.Country, 
 	if len(entry.Endpoints) == 0 {
 		entry.Endpoints = defaultEndpoints(env, nodes)
 	}
-	return &CountryRequestBuilder{env: env, dir: dir, voter: voter}, nil
+	return &CountryChangeRequestBuilder{env: env, dir: dir, voter: voter}, nil
 }
 
 // warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen because a removed node's
 // stale configuration still lists the node as a voter.
-func warnOfOtherCheckpointKeys(env CountryRequestEnv, voter NodeConfig, nodes []NodeConfig) {
+func warnOfOtherCheckpointKeys(env CountryChangeRequestEnv, voter NodeConfig, nodes []NodeConfig) {
 	for _, n := range nodes {
 		if !n.ListedAsVoter || n.CheckpointKey == voter.CheckpointKey {
 			continue
 		}
 
-		chosen, chosenErr := keyring.PeekKey(voter.CheckpointKey)
-		other, otherErr := keyring.PeekKey(n.CheckpointKey)
+		chosen, chosenErr := keyring.ReadWithoutDecrypting(voter.CheckpointKey)
+		other, otherErr := keyring.ReadWithoutDecrypting(n.CheckpointKey)
 		if chosenErr == nil && otherErr == nil && chosen.Public.Multikey() != other.Public.Multikey() {
 			env.Say("WARNING: the entry has the checkpoint key of %s, but %s has another, so one may be retired: "+
 				"correct the outdated copy, or delete its directory if that node was removed", voter.Name, n.Name)
@@ -96,7 +96,7 @@ func warnOfOtherCheckpointKeys(env CountryRequestEnv, voter NodeConfig, nodes []
 
 // defaultEndpoints returns the URLs of the listed voters and the read replicas. If no node is a listed voter, it returns the URLs
 // of all nodes.
-func defaultEndpoints(env CountryRequestEnv, nodes []NodeConfig) (urls []string) {
+func defaultEndpoints(env CountryChangeRequestEnv, nodes []NodeConfig) (urls []string) {
 	anyListed := slices.ContainsFunc(nodes, func(n NodeConfig) bool { return n.ListedAsVoter })
 	for _, n := range nodes {
 		if anyListed && !n.ListedAsVoter && !n.Replica {

@@ -131,8 +131,8 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	*old = c
 }
 
-// SetStatus gives a country a new status, and moves the previous one to its history. The error's kind is Invalid.
-func (p *Proposal) SetStatus(code registry.Country, next federation.Period) error {
+// SetCountryStatus gives a country a new status, and moves the previous one to its history. The error's kind is Invalid.
+func (p *Proposal) SetCountryStatus(code registry.Country, next federation.Period) error {
 	c := p.Countries.Find(code)
 	if c == nil {
 		return invalid("the zone has no country %.8q", code)

@@ -37,11 +37,11 @@ type AuditTarget struct {
 }
 
 // OpenAuditor sets up the audit of a single registry, and returns it with the server that runs it. env.TrustFile must be set.
-func OpenAuditor(env AuditEnv, target AuditTarget) (*Audit, *server.Parts, error) {
+func OpenAuditor(env AuditEnv, target AuditTarget) (*AuditRunner, *server.Parts, error) {
 	p := &cosigning{Env: env.Env, trust: env.TrustFile.Value()}
 	p.watched.isAuditor = true
 
-	a := &Audit{server: p, env: env, once: target.Once}
+	a := &AuditRunner{server: p, env: env, once: target.Once}
 	nodes, err := a.nodes(target.URLs, target.Transport)
 	if err != nil {
 		return nil, nil, err
@@ -52,7 +52,7 @@ func OpenAuditor(env AuditEnv, target AuditTarget) (*Audit, *server.Parts, error
 	parts := new(server.Parts)
 	var w *witness.Witness
 	if p.Cosigner != nil {
-		if w, parts, err = p.open(witness.Config{Trust: p.trust, Approve: a.auditor.Audit}); err != nil {
+		if w, parts, err = p.open(witness.Config{Trust: p.trust, Approve: a.auditor.AuditCheckpoint}); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -72,8 +72,8 @@ func (p *cosigning) newAuditor(trust *proof.Trust, nodes []*client.Client) *audi
 	return auditor.New(auditor.Config{Data: p.Data, Trust: trust, Nodes: nodes, Now: p.Now, Log: p.Log, Budget: &p.budget})
 }
 
-// Audit runs an auditor.Auditor continuously against one registry, and reports its progress.
-type Audit struct {
+// AuditRunner runs an auditor.Auditor continuously against one registry, and reports its progress.
+type AuditRunner struct {
 	server  *cosigning
 	env     AuditEnv
 	country registry.Country // set only when auditing under a root zone
@@ -94,7 +94,7 @@ const (
 )
 
 // nodes returns a client for each URL in a comma-separated list.
-func (a *Audit) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
+func (a *AuditRunner) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// Retry, because downloading a long log exceeds a node's per-second rate limit.
 	o := client.Options{Transport: transport, Timeout: a.env.Timeout, Retry: 1500 * time.Millisecond}
 	if a.env.Cosigner == nil { // a cosigner must not block: the node may be waiting for its cosignature
@@ -115,7 +115,7 @@ func (a *Audit) nodes(urls string, transport http.RoundTripper) (nodes []*client
 }
 
 // run audits until ctx is done or a permanent error occurs, and reports progress regularly.
-func (a *Audit) run(ctx context.Context) error {
+func (a *AuditRunner) run(ctx context.Context) error {
 	reporting, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { a.reportRegularly(reporting) })
@@ -136,9 +136,9 @@ func (a *Audit) run(ctx context.Context) error {
 
 // follow polls the registry, and audits each published checkpoint. It returns when ctx ends or an error is permanent, or after
 // one attempt if a.once is set.
-func (a *Audit) follow(ctx context.Context) error {
+func (a *AuditRunner) follow(ctx context.Context) error {
 	for first := true; ; first = false {
-		err := a.auditor.AuditPublished(ctx)
+		err := a.auditor.AuditPublishedCheckpoints(ctx)
 		if err == nil {
 			a.reportLoss(ctx)
 		}
@@ -173,7 +173,7 @@ func (a *Audit) follow(ctx context.Context) error {
 	}
 }
 
-func (a *Audit) reportRegularly(ctx context.Context) {
+func (a *AuditRunner) reportRegularly(ctx context.Context) {
 	for tick := time.Tick(reportEvery); ctx.Err() == nil; {
 		select {
 		case <-tick:
@@ -183,10 +183,10 @@ func (a *Audit) reportRegularly(ctx context.Context) {
 	}
 }
 
-func (a *Audit) Progress() auditor.Progress { return a.auditor.Progress() }
+func (a *AuditRunner) Progress() auditor.Progress { return a.auditor.Progress() }
 
 // Summary returns a one-line description of the audit's progress, with any current warning.
-func (a *Audit) Summary() string {
+func (a *AuditRunner) Summary() string {
 	line := "nothing is audited yet"
 	if a.country != "" {
 		line = string(a.country) + ": " + line

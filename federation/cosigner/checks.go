@@ -122,19 +122,19 @@ func (p *cosigning) checks() readiness.List {
 		noZone = zonewatch.WithRefreshWarnings(z.follower, errNoZone)
 	}
 
-	list := append(zonewatch.Checks(z.follower, time.Now()),
+	list := append(zonewatch.ReadinessChecks(z.follower, time.Now()),
 		readiness.Fail.Check("zone", noZone),
-		readiness.Warn.ProblemIf("zone-key", z.unused.Load(), unusedKey),
-		readiness.Fail.ProblemIf("disk", diskErr != nil,
-			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.CauseOrLogHint(diskErr)),
+		readiness.Warn.CheckWithProblemIf("zone-key", z.unused.Load(), unusedKey),
+		readiness.Fail.CheckWithProblemIf("disk", diskErr != nil,
+			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.PublicCauseOrLogHint(diskErr)),
 		readiness.Warn.CheckFromMessages("fork", forks...),
-		readiness.Warn.ProblemIf("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLogHint(refused)),
+		readiness.Warn.CheckWithProblemIf("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.PublicCauseOrLogHint(refused)),
 		readiness.Warn.CheckFromMessages("trust", p.TrustFile.Warnings("trust")...))
 	if !r.isAuditor {
 		return list
 	}
 	return append(list,
-		readiness.Warn.ProblemIf("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
+		readiness.Warn.CheckWithProblemIf("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
 			"the auditor is still replaying a log, and does not cosign it yet"),
 		readiness.Warn.CheckFromMessages("audit", describeAudits(audits, unreachable, brokenRules, suspected, laterRelease)...),
 		readiness.Fail.CheckFromMessages("audit-files", describeAudits(audits, ownFiles)...))
@@ -157,7 +157,7 @@ func (a lastAudit) describe(country registry.Country) string {
 	}
 	switch a.cause {
 	case unreachable:
-		return name + " does not serve its log now" + errtext.CauseSuffix(a.err)
+		return name + " does not serve its log now" + errtext.PublicCauseSuffix(a.err)
 	case brokenRules:
 		return name + " fails the audit: the auditor's output says why"
 	case suspected:
@@ -165,7 +165,7 @@ func (a lastAudit) describe(country registry.Country) string {
 	case laterRelease:
 		return name + " runs a later release: upgrade the auditor"
 	}
-	return "the auditor cannot use its files for " + name + cmp.Or(errtext.CauseSuffix(a.err), ": its output says why")
+	return "the auditor cannot use its files for " + name + cmp.Or(errtext.PublicCauseSuffix(a.err), ": its output says why")
 }
 
 // awaitsFirstAudit reports whether any of the logs has not been audited since startup. A rolling upgrade waits for that first
@@ -202,7 +202,7 @@ func (p *cosigning) probe(dirs []witness.LogDir) error {
 
 	var err error
 	for _, dir := range dirs {
-		path := dir.File("probe")
+		path := dir.FilePath("probe")
 		err = os.WriteFile(path, make([]byte, 4096), 0o600)
 		_ = os.Remove(path)
 		if err != nil {

@@ -76,7 +76,7 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		return nil, nil, err
 	}
 	p.recordLogs(c.Trust)
-	p.Metrics.MustRegister(metric.Func(w.Collect), metric.Func(p.watched.collect))
+	p.Metrics.MustRegister(metric.CollectorFunc(w.Collect), metric.CollectorFunc(p.watched.collect))
 	return w, &server.Parts{Public: w.Handler(), Checks: p.checks,
 		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
 }
@@ -92,7 +92,7 @@ func (p *cosigning) recordLogs(trust *proof.Trust) {
 
 // followTrust calls the use function whenever the trust file changes, until ctx ends, so that a key rotation needs no restart.
 func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) error) {
-	timeutil.Every(ctx, time.Second, func() {
+	timeutil.RunPeriodically(ctx, time.Second, func() {
 		trust := p.TrustFile.Value()
 		if trust == p.trust {
 			return

@@ -38,7 +38,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
 		a, _ := all.Load(country) // assign stores a country before returning its logs
-		return a.(*Audit).auditor.Audit(ctx, signed)
+		return a.(*AuditRunner).auditor.AuditCheckpoint(ctx, signed)
 	}
 
 	assign := func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, _ string) (logs []byte, _ error) {
@@ -48,7 +48,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 			if c.Status.Status == federation.Left {
 				continue
 			}
-			a := &Audit{server: p, env: env, country: c.Code}
+			a := &AuditRunner{server: p, env: env, country: c.Code}
 			trust, err := z.Signers(&c)
 			nodes, other := a.nodes(strings.Join(c.Endpoints, ","), zone.Transport())
 			err = cmp.Or(err, other)
@@ -58,7 +58,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 
 			a.auditor = p.newAuditor(trust, nodes)
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
-				running.(*Audit).auditor.SetRegistry(trust, nodes)
+				running.(*AuditRunner).auditor.SetRegistry(trust, nodes)
 			} else {
 				p.watched.watch(c.Code, a.auditor.Progress)
 				work.Go(func() { _ = a.follow(ctx) }) // follow reports its own errors
@@ -73,7 +73,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	if err == nil {
 		parts.Close = func() error {
 			all.Range(func(_, a any) bool {
-				_ = a.(*Audit).auditor.Close() // its leaves are synced, and its state is only a cache
+				_ = a.(*AuditRunner).auditor.Close() // its leaves are synced, and its state is only a cache
 				return true
 			})
 			return nil

@@ -13,7 +13,7 @@ import (
 
 // reportLoss reports which entries a restore has lost, once for each log that began with a restore. Call it after a successful
 // audit.
-func (a *Audit) reportLoss(ctx context.Context) {
+func (a *AuditRunner) reportLoss(ctx context.Context) {
 	origin := a.auditor.Progress().Origin
 	_, timeline := proof.SplitOrigin(origin)
 	if timeline == 0 || origin == a.compared {

@@ -42,7 +42,7 @@ func (r *watchedLogs) collect(s metric.Scrape) {
 		for _, cause := range []string{unreachable, suspected, brokenRules, laterRelease, ownFiles} {
 			s.Gauge("dcann_audit_failing",
 				"1 if the last audit of a log has failed for this cause: unreachable, suspicion, rules, release or files.",
-				metric.OneIf(a.cause == cause), "country", country, "cause", cause)
+				metric.BoolToFloat(a.cause == cause), "country", country, "cause", cause)
 		}
 		for t, count := range a.lost {
 			s.Gauge("dcann_audit_lost_entries", "Audited entries that the registry has lost by its last restore, by type.",

@@ -41,7 +41,7 @@ func newTransport(r route) http.RoundTripper {
 	t.Proxy = nil // r.dial handles the proxy
 	t.DialContext = r.dial
 	t.MaxIdleConnsPerHost = 32
-	return httpsOnly{outbound.Failover(t)}
+	return httpsOnly{outbound.WrapWithFailover(t)}
 }
 
 // newDialer returns a dialer that refuses addresses that are not public.
@@ -67,7 +67,7 @@ var ErrNotHTTPS = errors.New("the address must begin with https://")
 type httpsOnly struct{ next http.RoundTripper }
 
 // CloseIdleConnections lets http.Client.CloseIdleConnections reach the wrapped transport.
-func (t httpsOnly) CloseIdleConnections() { outbound.CloseIdle(t.next) }
+func (t httpsOnly) CloseIdleConnections() { outbound.CloseIdleConnections(t.next) }
 
 func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme == "https" {

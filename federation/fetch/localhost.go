@@ -18,7 +18,7 @@ func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 
 	local := outbound.New(nil)
 	local.Proxy = nil
-	local.DialContext = outbound.DialContextFor(dialer)
+	local.DialContext = outbound.NewDialContextFunc(dialer)
 	return withLocalhost{next, local}
 }
 

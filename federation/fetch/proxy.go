@@ -34,12 +34,12 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	proxy, err := r.proxyFor(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
 	switch {
 	case r.proxied && err != nil:
-		return nil, fmt.Errorf("HTTPS_PROXY: %s", outbound.Redact(err.Error()))
+		return nil, fmt.Errorf("HTTPS_PROXY: %s", outbound.RedactURLsInText(err.Error()))
 	case r.proxied && proxy != nil:
 		return r.dialThrough(ctx, proxy, address)
 	}
 
-	conn, err := outbound.DialContextFor(r.direct)(ctx, network, address)
+	conn, err := outbound.NewDialContextFunc(r.direct)(ctx, network, address)
 	if err != nil && proxy != nil { // a proxy is configured but was not used, which may be why the dial failed
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}
@@ -70,7 +70,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		return conn, nil
 	}
 
-	all, err := outbound.Resolve(ctx, r.direct.Resolver, host, port)
+	all, err := outbound.LookupWithTimeout(ctx, r.direct.Resolver, host, port)
 	if err != nil {
 		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
 			"use --proxy-by-name to let the proxy resolve it)", err)
@@ -93,7 +93,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	})
 }
 
-// tunnelConn reports the tunnel's target as its RemoteAddr, so that outbound.Failover attributes failures to the target instead
+// tunnelConn reports the tunnel's target as its RemoteAddr, so that outbound.WrapWithFailover attributes failures to the target instead
 // of the proxy.
 type tunnelConn struct {
 	net.Conn
@@ -124,7 +124,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 		return nil, fmt.Errorf("the proxy's scheme is %s: expected http or https", proxy.Scheme)
 	}
 
-	dial := outbound.DialContextFor(outbound.NewDialer())
+	dial := outbound.NewDialContextFunc(outbound.NewDialer())
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
 		return nil, err

@@ -91,7 +91,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		}
 	}
 	return &server.Parts{Public: k.handler(), Checks: k.checks,
-		Run: server.AsJob(func(ctx context.Context) { timeutil.Every(ctx, lookEvery, look) }),
+		Run: server.AsJob(func(ctx context.Context) { timeutil.RunPeriodically(ctx, lookEvery, look) }),
 		Describe: func(ready *server.Addresses) {
 			if ready.HTTP != "" {
 				ready.Zone = ready.HTTP + wire.PathZone
@@ -167,7 +167,7 @@ func (k *keeper) sign(ctx context.Context) error {
 
 func (k *keeper) checks() readiness.List {
 	if err := *k.failure.Load(); err != nil {
-		return readiness.List{readiness.Fail.CheckFromMessages("signing", "the root zone cannot be signed: "+errtext.CauseOrLogHint(err))}
+		return readiness.List{readiness.Fail.CheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrLogHint(err))}
 	}
 	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.CheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }
@@ -179,7 +179,7 @@ func (k *keeper) handler() http.Handler {
 		case errors.Is(err, fs.ErrNotExist):
 			http.NotFound(w, r)
 		case err != nil:
-			requestlog.SetReason(w, errtext.Cause(err))
+			requestlog.SetFailureReason(w, errtext.Cause(err))
 			http.Error(w, "the server cannot read this file of the root zone from its disk", http.StatusInternalServerError)
 		default:
 			defer f.Close()

@@ -23,11 +23,11 @@ func MakeLogDir(data, origin string) (LogDir, error) {
 	return LogDir(dir), durable.MakeDir(dir, 0o700)
 }
 
-func (d LogDir) File(name string) string { return filepath.Join(string(d), name) }
+func (d LogDir) FilePath(name string) string { return filepath.Join(string(d), name) }
 
 // FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
 func (d LogDir) FindEvidence(claim audit.Claim) (path string, kept bool) {
-	path = d.File(string(claim) + ".evidence")
+	path = d.FilePath(string(claim) + ".evidence")
 	_, err := os.Stat(path)
 	return path, err == nil
 }
@@ -42,6 +42,6 @@ func (d LogDir) SaveEvidence(e audit.Evidence, leaves ...io.Reader) (path string
 	}
 
 	content := io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...))
-	temporary := d.File(rand.Text() + vfsutil.TemporarySuffix)
+	temporary := d.FilePath(rand.Text() + vfsutil.TemporarySuffix)
 	return path, durable.WriteVia(temporary, path, content, 0o600)
 }

@@ -90,7 +90,7 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 
 	ctx, cancel := context.WithTimeout(r.Context(), approveTimeout)
 	defer cancel()
-	return w.Add(ctx, a)
+	return w.AddCheckpoint(ctx, a)
 }
 
 // latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
@@ -124,7 +124,7 @@ func (w *Witness) Collect(s metric.Scrape) {
 		last := l.last.Load()
 		_, forked := l.dir.FindEvidence(audit.Fork)
 		s.Gauge("dcann_witness_log_size", "Size up to which a log was cosigned.", float64(last.Size), "origin", last.Origin)
-		s.Gauge("dcann_witness_log_forked", "1 if there is evidence that a log has forked.", metric.OneIf(forked),
+		s.Gauge("dcann_witness_log_forked", "1 if there is evidence that a log has forked.", metric.BoolToFloat(forked),
 			"origin", last.Origin)
 	}
 }

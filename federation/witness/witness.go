@@ -10,7 +10,7 @@
 //	unproved        the last checkpoint submitted with an invalid proof, and the checkpoint that it claimed to extend
 //
 // A witness that loses these files cosigns any history that it is shown next. So never restore an older copy: start
-// again with a new key. Start reading at Witness.Add; http.go has the HTTP API.
+// again with a new key. Start reading at Witness.AddCheckpoint; http.go has the HTTP API.
 package witness
 
 import (
@@ -111,7 +111,7 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 		if err != nil {
 			return err
 		}
-		last, err := w.readCheckpoint(dir.File(checkpointFile), log.Origin)
+		last, err := w.readCheckpoint(dir.FilePath(checkpointFile), log.Origin)
 		if err != nil {
 			return err
 		}
@@ -168,13 +168,13 @@ func (w *Witness) errNotCosigned(path, origin string) error {
 		path, origin, filepath.Join(w.config.Data, "*", checkpointFile))
 }
 
-// Add cosigns a checkpoint that extends the last cosigned checkpoint of its log. It stores the checkpoint durably, and then
+// AddCheckpoint cosigns a checkpoint that extends the last cosigned checkpoint of its log. It stores the checkpoint durably, and then
 // returns the cosignature line.
 //
 // The error is a wire.WitnessSize if the request's old size differs from the last cosigned size. Its kind is Invalid if the old
 // size exceeds the new size, and Unverifiable if the consistency proof fails. Errors from proof.Trust.Open and Config.Approve are
 // passed on.
-func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
+func (w *Witness) AddCheckpoint(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	c, err := w.trusted.Load().trust.Open(a.Checkpoint)
 	if err != nil {
 		if w.config.OnUntrusted != nil && !errors.Is(err, registry.Invalid) {
@@ -239,7 +239,7 @@ func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 		return nil
 	}
 
-	if err := vfsutil.Replace(l.dir.File(checkpointFile), []byte(next.Note), 0o600); err != nil {
+	if err := vfsutil.Replace(l.dir.FilePath(checkpointFile), []byte(next.Note), 0o600); err != nil {
 		return err
 	}
 	l.last.Store(next)
@@ -275,7 +275,7 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 	}
 	l.unproved = now
 
-	path := l.dir.File("unproved")
+	path := l.dir.FilePath("unproved")
 	evidence := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}
 	err := vfsutil.Replace(path, evidence.Line(), 0o600)
 	w.config.Log.Warn("a checkpoint came with an invalid proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)

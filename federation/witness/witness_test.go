@@ -139,7 +139,7 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 
 			forked := evidence == "fork.evidence"
 			all := prometheus.NewRegistry()
-			all.MustRegister(metric.Func(w.Collect))
+			all.MustRegister(metric.CollectorFunc(w.Collect))
 			scrape := httptest.NewRecorder()
 			promhttp.HandlerFor(all, promhttp.HandlerOpts{}).ServeHTTP(scrape, httptest.NewRequest("GET", "/metrics", nil))
 			metrics := scrape.Body.String()
@@ -147,7 +147,7 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 				t.Errorf("want the metric forked to be set: %t, got:\n%s", forked, metrics)
 			}
 
-			file, _ := os.ReadFile(dir.File(evidence))
+			file, _ := os.ReadFile(dir.FilePath(evidence))
 			if evidence != c.evidence {
 				t.Errorf("the witness stored %q, want %q", evidence, c.evidence)
 			}
@@ -218,7 +218,7 @@ func TestWitnessCosignsLogsOfEachKeyType(t *testing.T) {
 }
 
 // The stored cosignature of an idle log is refreshed for monitors, but replaying a checkpoint does not cause a write each time.
-func TestIdleLogGetsFreshStoredCosignature(t *testing.T) {
+func TestCosignatureOfIdleLogIsRefreshedPeriodically(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)
@@ -267,7 +267,7 @@ func TestOnlyOneOfConcurrentForksIsCosigned(t *testing.T) {
 		f.AppendFillerLeaves(1 + i%2)
 		work.Go(func() {
 			v := f.Seal()
-			if line, _ := w.Add(t.Context(), v.WitnessRequest(0)); line != "" {
+			if line, _ := w.AddCheckpoint(t.Context(), v.WitnessRequest(0)); line != "" {
 				cosigned <- v.Note + line
 			}
 		})
@@ -280,13 +280,13 @@ func TestOnlyOneOfConcurrentForksIsCosigned(t *testing.T) {
 }
 
 // A witness returns a cosignature only after it has stored the checkpoint, and fails to start if the stored file is damaged.
-func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
+func TestWitnessStoresCheckpointBeforeReturningCosignature(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)
 	w := rogue.Must(Open(config))
 	body := r.Seal().WitnessRequest(0).Bytes()
-	path := rogue.Must(MakeLogDir(config.Data, r.Origin)).File(checkpointFile)
+	path := rogue.Must(MakeLogDir(config.Data, r.Origin)).FilePath(checkpointFile)
 
 	// A directory in place of the file makes the write fail.
 	mustSucceed(os.Mkdir(path, 0o700))
@@ -324,7 +324,7 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 func FuzzAddCheckpoint(f *testing.F) {
 	r := rogue.New()
 	w, v := rogue.Must(Open(configFor(f, r))), r.Seal()
-	rogue.Must(w.Add(f.Context(), v.WitnessRequest(0)))
+	rogue.Must(w.AddCheckpoint(f.Context(), v.WitnessRequest(0)))
 	next := r.Seal()
 	f.Add(bytes.TrimSuffix(next.WitnessRequest(v.Size).Bytes(), []byte(next.Note)), "")
 	f.Fuzz(func(t *testing.T, before []byte, after string) {

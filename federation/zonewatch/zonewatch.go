@@ -48,7 +48,7 @@ func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 		}
 		sources = unusable
 
-		warnings := Checks(f, time.Now()).Warnings()
+		warnings := ReadinessChecks(f, time.Now()).Warnings()
 		if f.Zone() != nil && len(warnings) > 0 && time.Since(warned) > time.Hour {
 			warned = time.Now()
 			log.Warn("root zone", "what", strings.Join(warnings, "; "))
@@ -56,8 +56,8 @@ func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 	}
 }
 
-// Checks returns two readiness checks: the zone's expiry, and then its sources. f is nil if the server follows no zone.
-func Checks(f *federation.Follower, now time.Time) readiness.List {
+// ReadinessChecks returns two readiness checks: the zone's expiry, and then its sources. f is nil if the server follows no zone.
+func ReadinessChecks(f *federation.Follower, now time.Time) readiness.List {
 	var expiry, sources []string
 	if f != nil {
 		expiry = []string{"the root zone has not been fetched yet"}
@@ -74,7 +74,7 @@ func Checks(f *federation.Follower, now time.Time) readiness.List {
 func RefreshWarnings(f *federation.Follower) []string {
 	warnings := sourceWarnings(f)
 	if err := f.CopyError(); err != nil {
-		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.CauseOrLogHint(err))
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.PublicCauseOrLogHint(err))
 	}
 	return warnings
 }
@@ -98,14 +98,14 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 		if len(errs) > 1 {
 			source = fmt.Sprint("address ", i+1)
 		}
-		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.CauseOrLogHint(err))
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.PublicCauseOrLogHint(err))
 	}
 	return warnings
 }
 
 // Metrics returns a collector for the zone's metrics. Each metric has one value per signed file, distinguished by the label
 // "role".
-func Metrics(f *federation.Follower) metric.Func {
+func Metrics(f *federation.Follower) metric.CollectorFunc {
 	return func(s metric.Scrape) {
 		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // without a zone, report it as expired
 		if zone := f.Zone(); zone != nil {

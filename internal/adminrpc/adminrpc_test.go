@@ -39,7 +39,7 @@ func serve(t *testing.T, startsIn time.Duration, handler http.Handler) Client {
 }
 
 func refusing(err error) http.Handler {
-	return Handle(func(*http.Request) (any, error) { return nil, err })
+	return JSONHandler(func(*http.Request) (any, error) { return nil, err })
 }
 
 func TestRequestIsRetriedOnlyIfItHadNoEffect(t *testing.T) {
@@ -126,7 +126,7 @@ func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 func TestClientDetectsStreamThatFailsMidway(t *testing.T) {
 	for trailer, want := range map[string]string{ErrorTrailer: "the disk failed", "": "was cut off"} {
 		synctest.Test(t, func(t *testing.T) {
-			client := serve(t, 0, Stream(StallTimeout, func(w http.ResponseWriter, _ *http.Request) error {
+			client := serve(t, 0, StreamHandler(StallTimeout, func(w http.ResponseWriter, _ *http.Request) error {
 				if trailer != "" {
 					w.Header().Set("Trailer", trailer)
 				}

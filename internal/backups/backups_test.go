@@ -39,7 +39,7 @@ func envWith(now func() time.Time, messages io.Writer) Env {
 var quiet = envWith(time.Now, io.Discard)
 
 // save makes a backup. Unless output has its own clock, the date is 5 January 2026.
-func save(output Output, from Source) error {
+func save(output Output, from BackupSource) error {
 	if output.Now == nil {
 		output.Env = envWith(fifthOfJanuary, io.Discard)
 	}
@@ -54,7 +54,7 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 var ownTimeline = lastbackup.NewTimeline("own")
 
 // sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
-func sourceOf(content []byte, condition BackupHealth, failure error) Source {
+func sourceOf(content []byte, condition BackupHealth, failure error) BackupSource {
 	return sourceWith(Result{Series: "a", Timeline: ownTimeline, Condition: condition}, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return errors.Join(err, failure)
@@ -62,11 +62,11 @@ func sourceOf(content []byte, condition BackupHealth, failure error) Source {
 }
 
 // sourceWith returns a fake server that announces result in advance, except for its Condition, as a gate does.
-func sourceWith(result Result, copyTo func(io.Writer) error) Source {
-	stream := Stream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
+func sourceWith(result Result, copyTo func(io.Writer) error) BackupSource {
+	stream := BackupStream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
 	stream.Expected.Condition = Good
-	return Source{
-		Open:         func() (Stream, error) { return stream, nil },
+	return BackupSource{
+		Open:         func() (BackupStream, error) { return stream, nil },
 		ReportStored: func() error { return errors.New("the server has stopped meanwhile") },
 	}
 }
@@ -218,7 +218,7 @@ func TestRetentionKeepsNewestGoodBackups(t *testing.T) {
 
 // A failed backup that was written to a pipe cannot be deleted, so its encryption must stay unfinished, which makes decryption
 // fail.
-func TestUnfinishedBackupDoesNotDecrypt(t *testing.T) {
+func TestUnfinishedBackupCannotBeDecrypted(t *testing.T) {
 	identity := newIdentity(t)
 
 	var piped bytes.Buffer

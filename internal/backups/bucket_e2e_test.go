@@ -67,9 +67,9 @@ func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	return f
 }
 
-func (f *bucketFixture) save(from Source) error { return f.saveAndKeep(from, 0) }
+func (f *bucketFixture) save(from BackupSource) error { return f.saveAndKeep(from, 0) }
 
-func (f *bucketFixture) saveAndKeep(from Source, keep int) error {
+func (f *bucketFixture) saveAndKeep(from BackupSource, keep int) error {
 	return save(Output{Env: f.env, Dir: f.location, Keep: keep, Recipients: encryptTo(f.identity)}, from)
 }
 
@@ -149,7 +149,7 @@ func TestMultipartBackupRoundTripsThroughBucket(t *testing.T) {
 	}
 }
 
-func TestObjectLockKeepsDeletedAndOverwrittenBackups(t *testing.T) {
+func TestBackupRecoveryWithS3ObjectLock(t *testing.T) {
 	endpoint := storagetest.MinIO(t)
 	f := newBucketFixture(t, endpoint)
 	f.location = "s3://locked"
@@ -189,7 +189,7 @@ func TestObjectLockKeepsDeletedAndOverwrittenBackups(t *testing.T) {
 
 func TestChangeFileCanBeStoredDuringFullBackupUpload(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
-	source := func(size int, meanwhile func()) Source {
+	source := func(size int, meanwhile func()) BackupSource {
 		return sourceWith(Result{Series: "a", Timeline: ownTimeline, Index: 1}, func(w io.Writer) error {
 			_, err := w.Write(make([]byte, size))
 			meanwhile()
@@ -210,7 +210,7 @@ func TestChangeFileCanBeStoredDuringFullBackupUpload(t *testing.T) {
 		}
 	}
 
-	for _, full := range []Source{source(1, func() {}), source(2*minPartSize, func() { saveChanges("1-2") })} {
+	for _, full := range []BackupSource{source(1, func() {}), source(2*minPartSize, func() { saveChanges("1-2") })} {
 		full.RecordFile = node.Full.RecordFile
 		check(t, f.save(full))
 	}

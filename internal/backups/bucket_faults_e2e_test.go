@@ -31,7 +31,7 @@ func TestBackupSurvivesTransientBucketErrors(t *testing.T) {
 	// Each fault hits the first five matching requests, which is more than the S3 client would retry by itself.
 	for name, test := range map[string]struct {
 		hits  func(*http.Request) bool
-		fault storagetest.Fault
+		fault storagetest.S3FaultHandler
 	}{
 		"an error with status 200": {isComplete, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 			storagetest.WriteS3Error(w, http.StatusOK, "InternalError", "We encountered an internal error.")
@@ -88,7 +88,7 @@ func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
 }
 
 // The service never responds. The job must give up after ShortRetry (30 seconds), which allows only one request.
-func TestSavingChangesGivesUpIfBucketStalls(t *testing.T) {
+func TestChangeFileUploadTimesOutIfBucketStalls(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	var requests atomic.Int32
 	f.front.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
@@ -146,7 +146,7 @@ func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	if _, err := read(); !IsSkippedForSubstitute(err) {
+	if _, err := read(); !IsAbandonedRead(err) {
 		t.Errorf("a rotten object gives %v: expected that it is given up for its substitute", err)
 	}
 }

@@ -57,7 +57,7 @@ func isTransient(err error) bool {
 		return false
 	}
 	cutOff := errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF)
-	return cutOff || stall.Is(err) || s3.IsUnavailable(err)
+	return cutOff || stall.IsStallError(err) || s3.IsUnavailable(err)
 }
 
 // retry retries a request while the service is unavailable. An attempt times out if it does not call the alive function within

@@ -119,7 +119,7 @@ func (u *upload) send() {
 
 	go func() {
 		part.done <- u.request(u.bucket.stallTimeout(), func(ctx context.Context, alive func()) error {
-			return u.multipart.Send(ctx, number, partOf(part.buffer, alive))
+			return u.multipart.SendPart(ctx, number, partOf(part.buffer, alive))
 		})
 	}()
 }

@@ -63,7 +63,7 @@ func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string)
 	c, err := in.List(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
 
-	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.JournalChanges))
+	all := slices.Concat(EmbeddedFiles(c.Backups), EmbeddedFiles(c.Changes), EmbeddedFiles(c.JournalChanges))
 	if planted := slices.DeleteFunc(all, func(f File) bool { return !isPlanted(f) }); len(planted) > 0 {
 		in.Say("WARNING: unencrypted files in a bucket are passed over, because no backup job writes them: %d, such as %s. "+
 			"If they are yours, copy them to a directory", len(planted), planted[0].Path())

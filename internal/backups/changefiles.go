@@ -32,7 +32,7 @@ type ChangeFile struct {
 
 // changesName matches the name of a change file. These names sort before a registry's backups, so the last name in a
 // directory is still a backup.
-var changesName = regexp.MustCompile(`^changes-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern + `)-(\d+-\d+-\d+)\.changes(?:\.age)?$`)
+var changesName = regexp.MustCompile(`^changes-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.TimelineIDPattern + `)-(\d+-\d+-\d+)\.changes(?:\.age)?$`)
 
 const rangeLayout = "%d-%d-%d"
 

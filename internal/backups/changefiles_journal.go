@@ -25,7 +25,7 @@ type JournalPosition struct {
 // JournalOrigin identifies the revocation journal, owner and timeline that a JournalChangeFile belongs to.
 type JournalOrigin struct {
 	Journal  string `json:"journal"`  // the random ID in the journal's first line
-	Owner    string `json:"owner"`    // the gate's series name; see OrganisationSeries
+	Owner    string `json:"owner"`    // the gate's series name; see OrganisationSeriesName
 	Timeline string `json:"timeline"` // a lastbackup.Timeline's ID
 }
 
@@ -43,7 +43,7 @@ type JournalChangeFile struct {
 
 // journalChangeName matches the name of a JournalChangeFile. These names sort before a gate's backups. They do not match
 // journal-*, the pattern that scripts use to find the plain copies.
-var journalChangeName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern +
+var journalChangeName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.TimelineIDPattern +
 	`)-([0-9a-f-]+)\.journal(?:\.age)?$`)
 
 const extentLayout = "%d-%x-%d-%x-%d"
@@ -111,23 +111,23 @@ func NewestFilePerJournalBranch(changes []JournalChangeFile) (tips []JournalChan
 // FullJournalCopyPrefix returns the name prefix of the change files that hold a whole copy of the given journal.
 func FullJournalCopyPrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
 
-// NameBeforeTime returns the part of the file's name that precedes the time.
-func (p JournalChangeFile) NameBeforeTime() string {
+// NamePrefixWithoutTime returns the part of the file's name that precedes the time.
+func (p JournalChangeFile) NamePrefixWithoutTime() string {
 	if p.Whole {
 		return FullJournalCopyPrefix(p.Journal) + p.Owner + "-"
 	}
 	return "changes-journal-" + p.Journal + "-piece-" + p.Owner + "-"
 }
 
-// NameWithTime returns the file's name up to and including the time.
-func (p JournalChangeFile) NameWithTime() string {
-	return p.NameBeforeTime() + p.Time.UTC().Format(timeLayout)
+// NamePrefixWithTime returns the file's name up to and including the time.
+func (p JournalChangeFile) NamePrefixWithTime() string {
+	return p.NamePrefixWithoutTime() + p.Time.UTC().Format(timeLayout)
 }
 
-// NewName returns the name under which to store the file.
-func (p JournalChangeFile) NewName(encrypted bool) string {
+// StorageName returns the name under which to store the file.
+func (p JournalChangeFile) StorageName(encrypted bool) string {
 	extent := fmt.Sprintf(extentLayout, p.Previous.Offset, p.Previous.Digest, p.End.Offset, p.End.Digest, p.Size)
-	name := p.NameWithTime() + "-" + p.Timeline + "-" + extent + ".journal"
+	name := p.NamePrefixWithTime() + "-" + p.Timeline + "-" + extent + ".journal"
 	if encrypted {
 		name += ".age"
 	}
@@ -142,8 +142,8 @@ func (p JournalChangeFile) Length() int64 {
 	return p.End.Offset - p.Previous.Offset
 }
 
-// LastJournalChangeFiles returns the newest change file of each journal and timeline.
-func LastJournalChangeFiles(changes []JournalChangeFile) []JournalChangeFile {
+// NewestFilePerJournalAndTimeline returns the newest change file of each journal and timeline.
+func NewestFilePerJournalAndTimeline(changes []JournalChangeFile) []JournalChangeFile {
 	last := map[JournalOrigin]JournalChangeFile{}
 	for _, p := range changes {
 		last[p.JournalOrigin] = p

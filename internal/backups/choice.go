@@ -42,7 +42,7 @@ func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...s
 	}
 
 	plan, err := catalog.WithSeriesPrefix(prefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
-	knowsAncestors := strings.HasPrefix(prefix, RegistrySeries("", "")) // a registry's restore checks the earlier timelines itself
+	knowsAncestors := strings.HasPrefix(prefix, RegistrySeriesName("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is from a test restore, or began on an empty disk, "+
 			"name an earlier one with --timeline: %s",
@@ -110,10 +110,10 @@ func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, 
 // PlanConnectorRestore chooses the newest backup of a company's connector, and prints the plan unless the operator has named a file.
 func (ch *RestoreSelector) PlanConnectorRestore(ctx context.Context, company registry.ID) error {
 	if ch.File != "" {
-		return ch.UseNamedFile()
+		return ch.SelectExplicitBackupFile()
 	}
 
-	plan, err := ch.Plan(ctx, OrganisationSeries("connector", company))
+	plan, err := ch.Plan(ctx, OrganisationSeriesName("connector", company))
 	if err != nil {
 		return err
 	}
@@ -121,9 +121,9 @@ func (ch *RestoreSelector) PlanConnectorRestore(ctx context.Context, company reg
 	return ch.Print(plan.Summarise(ch.Env, plan.Backups[0], time.Time{}))
 }
 
-// UseNamedFile selects the backup file that the operator named, and fails if --timeline or --until is also set. Use it for
+// SelectExplicitBackupFile selects the backup file that the operator named, and fails if --timeline or --until is also set. Use it for
 // servers without change files.
-func (ch *RestoreSelector) UseNamedFile() error {
+func (ch *RestoreSelector) SelectExplicitBackupFile() error {
 	if ch.Timeline != "" || !ch.Until.IsZero() {
 		return Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
 	}

@@ -14,7 +14,7 @@ type Destination struct{ job job }
 
 // OpenDestination opens the output's directory or bucket. It fails if backups in this country must be encrypted and no recipient
 // is set. The retry parameter is the default for --retry. The caller must call Close.
-func (o *Output) OpenDestination(from Source, country registry.Country, retry time.Duration) (Destination, error) {
+func (o *Output) OpenDestination(from BackupSource, country registry.Country, retry time.Duration) (Destination, error) {
 	j, err := o.newJob(from, retry)
 	if err != nil {
 		return Destination{}, err
@@ -37,8 +37,8 @@ func (d Destination) List(ctx context.Context, prefix, after string) ([]File, er
 	return d.job.store.list(ctx, prefix, after)
 }
 
-// CheckServerNotBehind sends the names of the newest files to the server, and fails if the server's data is older than they are.
-func (d Destination) CheckServerNotBehind(files []File) error { return d.job.compare(files) }
+// CheckServerForRollback sends the names of the newest files to the server, and fails if the server's data is older than they are.
+func (d Destination) CheckServerForRollback(files []File) error { return d.job.compare(files) }
 
 // MeasureSize returns the size that the file would have, after any encryption, if Put were called with copyTo.
 func (d Destination) MeasureSize(copyTo func(io.Writer) error) (int64, error) {

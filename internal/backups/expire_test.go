@@ -51,7 +51,7 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 	}
 }
 
-func TestRetentionKeepsBackupAheadOfRolledBackNode(t *testing.T) {
+func TestNewerBackupIsNotPrunedAfterNodeRollback(t *testing.T) {
 	dir := t.TempDir()
 	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownTimeline.ID+"-30.backup")
 	check(t, os.WriteFile(further, nil, 0o600))

@@ -149,7 +149,7 @@ func (in *Input) sayWarnings(p Plan) {
 	}
 
 	var unused []File
-	for _, f := range slices.Concat(FilesOf(p.Backups), FilesOf(p.Changes)) {
+	for _, f := range slices.Concat(EmbeddedFiles(p.Backups), EmbeddedFiles(p.Changes)) {
 		switch {
 		case f.IsEncrypted() || !in.expectsEncrypted(f):
 		case planned[f.Path()]:
@@ -186,8 +186,8 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 	return r.Cause(use(r))
 }
 
-// CheckKeys checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
-func (in *Input) CheckKeys(ctx context.Context, f File) error {
+// CheckCanDecrypt checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
+func (in *Input) CheckCanDecrypt(ctx context.Context, f File) error {
 	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
 		return err
 	}

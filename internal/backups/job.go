@@ -14,13 +14,13 @@ import (
 // job is one run of a backup command.
 type job struct {
 	*Output
-	source    Source
+	source    BackupSource
 	encryptTo []age.Recipient
 	store     store // the caller of newJob closes it
 }
 
 // newJob reads the recipients, and opens the destination. The retry parameter is the default for --retry.
-func (o *Output) newJob(from Source, retry time.Duration) (_ job, err error) {
+func (o *Output) newJob(from BackupSource, retry time.Duration) (_ job, err error) {
 	j := job{Output: o, source: from}
 	if o.Recipients != nil {
 		j.encryptTo, err = o.Recipients()

@@ -44,7 +44,7 @@ func (c Catalog) List() []ListEntry {
 		all = append(all, f.listed("changes", f.Time, f.Timeline))
 	}
 
-	for _, p := range LastJournalChangeFiles(c.JournalChanges) {
+	for _, p := range NewestFilePerJournalAndTimeline(c.JournalChanges) {
 		all = append(all, p.listed("journal", p.Time, p.Timeline))
 	}
 	for _, f := range c.UnencryptedJournalCopies() {

@@ -197,9 +197,9 @@ func (p Plan) ReachableIndex(b Backup) uint64 {
 	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
-// PreferEncrypted changes the first choice in p.Backups from an unencrypted to an encrypted backup, if change files bring the
+// PreferEncryptedBackup changes the first choice in p.Backups from an unencrypted to an encrypted backup, if change files bring the
 // encrypted one to the same recovery point.
-func (p *Plan) PreferEncrypted() {
+func (p *Plan) PreferEncryptedBackup() {
 	best := p.Backups[0]
 	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.ReachableIndex(b) >= best.Index })
 	if i <= 0 || best.Index == 0 {

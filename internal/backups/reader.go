@@ -49,9 +49,9 @@ type postponedError struct{ error }
 
 func (e postponedError) Unwrap() error { return e.error }
 
-// IsSkippedForSubstitute reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the substitutes
+// IsAbandonedRead reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the substitutes
 // also fail, the caller should retry the original file without them.
-func IsSkippedForSubstitute(err error) bool { return errors.As(err, new(postponedError)) }
+func IsAbandonedRead(err error) bool { return errors.As(err, new(postponedError)) }
 
 // readSaved reads the stored bytes. It records read errors, which age would report as corruption.
 func (r *Reader) readSaved(p []byte) (int, error) {

@@ -35,7 +35,7 @@ func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() erro
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
 	m.timeline.SetHeader(header)
-	from := sourceWith(Result{Series: "a", Timeline: lastbackup.TimelineOf(header), Condition: condition}, func(w io.Writer) error {
+	from := sourceWith(Result{Series: "a", Timeline: lastbackup.TimelineFromHeader(header), Condition: condition}, func(w io.Writer) error {
 		fmt.Fprint(w, "rows")
 		return meanwhile()
 	})
@@ -202,7 +202,7 @@ func TestBackupWithoutTimelineIsKeptWithWarning(t *testing.T) {
 
 // The command normally advises the operator to remove an earlier timeline's backups. But if the server is empty, those backups
 // may be the only copy of its data.
-func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
+func TestBackupSuggestsRestoreIfServerIsEmpty(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	m.mustBackUp(1)
 
@@ -219,7 +219,7 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 }
 
 // This server announces no timeline, so the command cannot tell which backups belong to it.
-func TestBackupOfUnknownTimelinePrunesNothing(t *testing.T) {
+func TestPruningIsSkippedIfTimelineIsUnknown(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)
 	messages := m.mustBackUp(1)
@@ -228,7 +228,7 @@ func TestBackupOfUnknownTimelinePrunesNothing(t *testing.T) {
 	}
 }
 
-func TestFutureDatedBackupWarnsAndSetsNoMetric(t *testing.T) {
+func TestFutureDatedBackupIsExcludedFromLastBackupMetric(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline, offset: 400 * day}
 	m.mustBackUp(1)
 	if metric := lastbackup.Open(m.data).UnixSeconds(); metric != 0 {

@@ -43,7 +43,7 @@ func TestScheduleResumesFromLastBackupAfterRestart(t *testing.T) {
 	})
 }
 
-func TestScheduleRetriesOnlyIfNothingWasStored(t *testing.T) {
+func TestScheduledBackupIsRetriedOnlyIfNothingWasStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// The pause between retries doubles: 5, 10 and 20 seconds.
 		got := runDaily(t, t.TempDir(), time.Minute, func(func() error) error { return errors.New("the server is down") })

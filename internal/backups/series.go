@@ -29,16 +29,16 @@ const (
 // complete reports whether c describes a regular backup with all of its server's data.
 func (c BackupHealth) complete() bool { return c == Good || c == Empty }
 
-// OrganisationSeries returns the series name for the backups of a gate or a connector: kind, followed by the last characters of
+// OrganisationSeriesName returns the series name for the backups of a gate or a connector: kind, followed by the last characters of
 // the organisation's ID. A series name is the file name prefix that identifies a server.
-func OrganisationSeries(kind string, organisation registry.ID) string {
+func OrganisationSeriesName(kind string, organisation registry.ID) string {
 	const length = 8
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
-// RegistrySeries returns the series name (the file name prefix) for a registry node's backups. With an empty node, it returns the
+// RegistrySeriesName returns the series name (the file name prefix) for a registry node's backups. With an empty node, it returns the
 // prefix common to a country's nodes. With an empty country, it returns the prefix common to all registries.
-func RegistrySeries[C ~string](country C, node string) string {
+func RegistrySeriesName[C ~string](country C, node string) string {
 	if country == "" {
 		return "registry-"
 	}
@@ -53,7 +53,7 @@ const timeLayout = "20060102T150405Z"
 var (
 	// datedName matches the name of a full backup, and captures its series, time, timeline, index and condition. Earlier releases
 	// do not recognise a name with a timeline, so they never remove such a file.
-	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.IDPattern + `))?(?:-(\d+))?` +
+	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.TimelineIDPattern + `))?(?:-(\d+))?` +
 		`(|\.empty|\.stale|\.damaged|\.extra)\.backup(?:\.age)?$`)
 	unsafeInName = regexp.MustCompile(`[^\w.-]`)
 )

@@ -14,7 +14,7 @@ import (
 )
 
 // A backup removes another backup's partial file only if the file has been idle for longer than abandonedAfter.
-func TestPartialFilesAreRemovedOnlyAfterLongIdle(t *testing.T) {
+func TestOnlyAbandonedPartialFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 
 	// A fast clock on this machine must not make the files seem idle.

@@ -66,8 +66,8 @@ type File struct {
 	singleTry   bool   // do not retry the download while the bucket is unavailable
 }
 
-// FilesOf returns the File that is embedded in each Backup, ChangeFile or JournalChangeFile.
-func FilesOf[T interface{ file() File }](described []T) (files []File) {
+// EmbeddedFiles returns the File that is embedded in each Backup, ChangeFile or JournalChangeFile.
+func EmbeddedFiles[T interface{ file() File }](described []T) (files []File) {
 	for _, d := range described {
 		files = append(files, d.file())
 	}
@@ -77,7 +77,7 @@ func FilesOf[T interface{ file() File }](described []T) (files []File) {
 func (f File) file() File { return f }
 
 // WithSubstitutes returns a copy of f with a list of substitutes: files that a restore could use instead of f. While a substitute
-// is readable, a failing download of f may be abandoned early, with an error for which IsSkippedForSubstitute is true.
+// is readable, a failing download of f may be abandoned early, with an error for which IsAbandonedRead is true.
 func (f File) WithSubstitutes(others []File) File {
 	f.substitutes = others
 	return f

@@ -29,7 +29,7 @@ type TestRestore struct {
 	MetricsFile string
 	Log         *slog.Logger // for the lock on Dir
 
-	registry *RegistryMetrics // the last result's registry metrics, for WriteMetrics
+	registry *RegistryTestRestoreMetrics // the last result's registry metrics, for WriteMetrics
 
 	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.FreeSpace
 }
@@ -41,11 +41,11 @@ type TestRestoreResult struct {
 	Problem        error  // set if the copy lacks data; the command then fails
 	RecoveryPoints []RecoveryPoint
 
-	Registry *RegistryMetrics // nil for other servers
+	Registry *RegistryTestRestoreMetrics // nil for other servers
 }
 
-// RegistryMetrics holds the metrics that only a registry's test restore reports.
-type RegistryMetrics struct {
+// RegistryTestRestoreMetrics holds the metrics that only a registry's test restore reports.
+type RegistryTestRestoreMetrics struct {
 	KeyChecked    bool // the last checkpoint is signed by a trusted key
 	RecoveryPoint time.Time
 	OmittedWrites int // writes in the backup files that the restore has left out

@@ -81,7 +81,7 @@ func TestScratchCopyIsKeptOnlyIfRestoreFinishes(t *testing.T) {
 	}
 }
 
-func TestUnattendedTestRestoreWritesMetricAndRemovesCopy(t *testing.T) {
+func TestUnattendedTestRestore(t *testing.T) {
 	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {
 		point   time.Time

@@ -30,11 +30,11 @@ type withCause struct{ err, cause error }
 
 func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
-func (w *withCause) As(target any) bool { return As(w.cause, target) }
+func (w *withCause) As(target any) bool { return MatchAsTarget(w.cause, target) }
 
-// As helps an error type that stores a cause to implement its own As method. held is the stored cause, and may be nil. As exposes
+// MatchAsTarget helps an error type that stores a cause to implement its own As method. held is the stored cause, and may be nil. As exposes
 // held only to this package's lookups: errors.As with any other target does not find it.
-func As(held error, target any) bool {
+func MatchAsTarget(held error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:
 		return errors.As(held, target)

@@ -22,8 +22,8 @@ import (
 // zero value is an unknown cause.
 type Cause string
 
-// Header is the HTTP header that carries the cause code in a plain-text error response.
-const Header = "Dcann-Cause"
+// HeaderName is the HTTP header that carries the cause code in a plain-text error response.
+const HeaderName = "Dcann-Cause"
 
 const statusPrefix = "status-"
 

@@ -25,7 +25,7 @@ connection-reset no-route network-unreachable timeout stopping overloaded not-me
 too-many-connections address-unknown redirect web-page no-witness-quorum seal-too-old clock-suspect no-leader
 untrusted-log rate-limit creation-limit record-limit strand-limit`
 
-func TestReleasedCodesAreStillRecognised(t *testing.T) {
+func TestErrorCodesOfEarlierReleasesAreRecognised(t *testing.T) {
 	for code := range strings.FieldsSeq(published + " status-502") {
 		if got := cause.Of(cause.FromRemoteCode(code)); string(got) != code {
 			t.Errorf("the code %s is read as %q: a published code must not change", code, string(got))
@@ -51,7 +51,7 @@ func TestEveryCauseConstantHasOneTableRow(t *testing.T) {
 	}
 }
 
-func TestRemoteReturnsNilForUnknownCode(t *testing.T) {
+func TestUnknownRemoteCodeYieldsNoCause(t *testing.T) {
 	for _, code := range []string{"", "of-a-later-release", "no answer in time", "502", "status-200", "status-+502", "status-"} {
 		if err := cause.FromRemoteCode(code); err != nil {
 			t.Errorf("the code %q gives the cause %v, want none", code, err)
@@ -59,7 +59,7 @@ func TestRemoteReturnsNilForUnknownCode(t *testing.T) {
 	}
 }
 
-func TestOutcomeUnknownOutranksEveryCause(t *testing.T) {
+func TestUnknownOutcomeTakesPrecedenceOverOtherCauses(t *testing.T) {
 	for _, other := range append(cause.All(), cause.FromHTTPStatus(502)) {
 		outer := other.Attach(cause.OutcomeUnknown.Errorf("write"))
 		inner := cause.OutcomeUnknown.Attach(other.Errorf("write: %w", syscall.ENOSPC))

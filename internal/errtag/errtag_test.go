@@ -42,7 +42,7 @@ func TestTagsWithSameHintAreDistinct(t *testing.T) {
 }
 
 // Callers may use a type assertion on a wallet's error.
-func TestWalletErrorKeepsItsType(t *testing.T) {
+func TestTaggingPreservesTypeOfWalletError(t *testing.T) {
 	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
 
 	// A reported erasure makes KeepKnown return a tagged error.

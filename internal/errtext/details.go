@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// WithDetails formats a message and its details for the operator. No code parses the result.
-func WithDetails(message string, details ...string) string {
+// FormatWithDetails formats a message and its details for the operator. No code parses the result.
+func FormatWithDetails(message string, details ...string) string {
 	if len(details) == 0 {
 		return message
 	}
@@ -15,7 +15,9 @@ func WithDetails(message string, details ...string) string {
 }
 
 // TextWithDetails returns the text of err with its PrivateDetails.
-func TextWithDetails(err error) string { return WithDetails(fmt.Sprint(err), PrivateDetails(err)...) }
+func TextWithDetails(err error) string {
+	return FormatWithDetails(fmt.Sprint(err), PrivateDetails(err)...)
+}
 
 // AddPrivateDetails adds details that only the operator may see, such as a host or a path. The result has the text of err, and wraps it.
 // Formatting it with %w keeps the details, and flattening it drops them.
@@ -53,7 +55,7 @@ func (l *List) Add(item string, err error) {
 		item += " (" + why + ")"
 	}
 	if err != nil {
-		l.AddDetail(ForOperator(err))
+		l.AddDetail(TextForOperator(err))
 	}
 	l.items = append(l.items, item)
 }

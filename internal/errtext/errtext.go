@@ -13,12 +13,12 @@ import (
 // has no cause. See package cause for how an error gets a cause.
 func Cause(err error) string { return cause.Of(err).Error() }
 
-// CauseOrLogHint is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
+// PublicCauseOrLogHint is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
 // logged.
-func CauseOrLogHint(err error) string { return cmp.Or(Cause(err), "the server log says why") }
+func PublicCauseOrLogHint(err error) string { return cmp.Or(Cause(err), "the server log says why") }
 
-// CauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.
-func CauseSuffix(err error) string {
+// PublicCauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.
+func PublicCauseSuffix(err error) string {
 	if why := Cause(err); why != "" {
 		return ": " + why
 	}
@@ -27,8 +27,8 @@ func CauseSuffix(err error) string {
 
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// ForOperator is like TextWithDetails, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked
+// TextForOperator is like TextWithDetails, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked
 // up.
-func ForOperator(err error) string {
-	return identifiers.ReplaceAllString(outbound.Redact(TextWithDetails(err)), "a record")
+func TextForOperator(err error) string {
+	return identifiers.ReplaceAllString(outbound.RedactURLsInText(TextWithDetails(err)), "a record")
 }

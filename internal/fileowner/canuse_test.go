@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCanUse(t *testing.T) {
+func TestDirectoryUsabilityCheck(t *testing.T) {
 	home := t.TempDir()
 	if err := os.WriteFile(filepath.Join(home, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)

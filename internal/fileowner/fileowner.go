@@ -15,9 +15,9 @@ import (
 	"time"
 )
 
-// LockFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner could
+// LockFileOpenFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner could
 // point a symlink at any of root's files.
-const LockFlags = os.O_RDWR | os.O_CREATE | noFollow
+const LockFileOpenFlags = os.O_RDWR | os.O_CREATE | noFollow
 
 // ids holds a file's owner, group and hard link count.
 type ids struct{ uid, gid, links int }
@@ -45,8 +45,8 @@ func ChownToDirOwner(path string) {
 	}
 }
 
-// Copy gives path the owner and group of the file that it will replace, which from describes.
-func Copy(path string, from fs.FileInfo) error {
+// CopyOwnership gives path the owner and group of the file that it will replace, which from describes.
+func CopyOwnership(path string, from fs.FileInfo) error {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return err
@@ -60,9 +60,9 @@ func Copy(path string, from fs.FileInfo) error {
 	return os.Lchown(path, want.uid, want.gid)
 }
 
-// TryCopy is like Copy, but takes an open file and changes only what this user is permitted to. It reports whether file ends up
+// TryCopyOwnership is like Copy, but takes an open file and changes only what this user is permitted to. It reports whether file ends up
 // with the same group as from.
-func TryCopy(file *os.File, from fs.FileInfo) bool {
+func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	want := idsOf(from)
 	if file.Chown(want.uid, want.gid) != nil {
 		_ = file.Chown(-1, want.gid) // any member of the group may set the group
@@ -96,13 +96,13 @@ func CanUse(dir string) bool {
 	}
 }
 
-// PrepareRootWrite prepares for root to write in another user's directory. lock is the path of the directory's lock file. The
+// PrepareWriteAsRoot prepares for root to write in another user's directory. lock is the path of the directory's lock file. The
 // caller must hold the lock, and the file's modification time must be the time of locking.
 //
 // The lock file belongs to root until giveBack has chowned all new files to the directory's owner. So if root's command crashes,
-// the service fails at once on the lock file, and not later on some other file. PrepareRootWrite does nothing unless this process
+// the service fails at once on the lock file, and not later on some other file. PrepareWriteAsRoot does nothing unless this process
 // is root.
-func PrepareRootWrite(lock string) (giveBack func() error) {
+func PrepareWriteAsRoot(lock string) (giveBack func() error) {
 	dir := filepath.Dir(lock)
 	to, ok := guest(dir)
 	if !ok {

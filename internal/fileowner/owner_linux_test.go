@@ -34,7 +34,7 @@ func must(t *testing.T, err error) {
 
 // serviceDir returns a directory owned by the user "nobody", which stands in for the service's user.
 func serviceDir(t *testing.T) string {
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	dir, err := os.MkdirTemp("", "dcann-owner-") // only root may enter the parent of t.TempDir
 	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -63,7 +63,7 @@ func publish(dir, text string) error {
 	return federation.Dir(dir).Write(federation.File{Name: federation.TimestampFile, Text: []byte(text)})
 }
 
-func TestServiceUserCanPublishZoneAfterRoot(t *testing.T) {
+func TestServiceUserCanPublishZoneAfterRootUsedDirectory(t *testing.T) {
 	// Each value is a file that root has left behind. With "", root publishes the zone itself, under a strict umask.
 	for name, leftover := range map[string]string{
 		"publish":                        "",

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestRetryWaitsOnlyForFileInUse(t *testing.T) {
+func TestOnlyFileInUseErrorsAreRetried(t *testing.T) {
 	tests := map[string]struct {
 		fault, want     error
 		lasts, wantWait time.Duration

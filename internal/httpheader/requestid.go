@@ -5,8 +5,8 @@ package httpheader
 
 import "strings"
 
-// RequestID is the name of the header, in canonical form.
-const RequestID = "X-Request-Id"
+// RequestIDHeader is the name of the header, in canonical form.
+const RequestIDHeader = "X-Request-Id"
 
 // RequestURNPrefix is the prefix of the request ID in a problem document's "instance" member.
 const RequestURNPrefix = "urn:request:"
@@ -21,7 +21,7 @@ func ValidRequestID(id string) bool {
 
 // ParseRequestID returns the ID in the headers of a request or a response, or "" if they have no valid one.
 func ParseRequestID(header map[string][]string) string {
-	if values := header[RequestID]; len(values) > 0 && ValidRequestID(values[0]) {
+	if values := header[RequestIDHeader]; len(values) > 0 && ValidRequestID(values[0]) {
 		return values[0]
 	}
 	return ""

@@ -113,7 +113,7 @@ type callLog struct {
 
 	// strangers rate-limits the log lines for unauthorised requests. Any local user can send those, and could otherwise flood the
 	// log and push out the operator's requests.
-	strangers requestlog.LineLimit
+	strangers requestlog.LogRateLimiter
 }
 
 func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -122,7 +122,7 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	returned := false
 	isPolled := r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path)
 	if !isPolled {
-		requestlog.Skip(w)
+		requestlog.SkipLogging(w)
 	}
 
 	defer func() {

@@ -48,7 +48,7 @@ func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 		return err
 	}
 
-	if err := pemfile.AwaitRenewal(load, certFile, keyFile); err != nil {
+	if err := pemfile.RetryLoadDuringRenewal(load, certFile, keyFile); err != nil {
 		return nil, ClassifyOpenError("tls-cert", err)
 	}
 	return c, nil
@@ -67,7 +67,7 @@ func (c *Certificate) Reload() (changed bool, err error) {
 		return false, nil
 	}
 
-	pair, err := pemfile.LoadPair(c.certFile, c.keyFile)
+	pair, err := pemfile.LoadKeyPair(c.certFile, c.keyFile)
 	if err != nil {
 		return false, fmt.Errorf("tls-%w", err)
 	}
@@ -113,8 +113,8 @@ func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().
 // fails every attempt in the same way.
 type CertReloadLogger struct{ last, lastWarning string }
 
-// Add logs the result of a reload attempt. The about arguments are log attributes that describe the loaded certificate.
-func (l *CertReloadLogger) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
+// LogResult logs the result of a reload attempt. The about arguments are log attributes that describe the loaded certificate.
+func (l *CertReloadLogger) LogResult(log *slog.Logger, what string, changed bool, err error, about ...any) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -131,7 +131,7 @@ func (l *CertReloadLogger) Add(log *slog.Logger, what string, changed bool, err 
 // ReloadAndLog calls Reload, and logs the result and any new validity warning.
 func (c *Certificate) ReloadAndLog(log *slog.Logger, results *CertReloadLogger) {
 	changed, err := c.Reload()
-	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
+	results.LogResult(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
 
 	warning := c.ValidityWarning()
 	if warning != "" && warning != results.lastWarning {

@@ -125,10 +125,10 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 
 	// Three errors are logged: the first occurrence of each error, and the error that follows the success.
 	for _, err := range []error{gone, gone, other, other, nil, gone} {
-		l.Add(log, "certificate", false, err)
+		l.LogResult(log, "certificate", false, err)
 	}
 
-	l.Add(log, "certificate", true, nil, "file", "c.pem")
+	l.LogResult(log, "certificate", true, nil, "file", "c.pem")
 	if got := strings.Count(text.String(), "not reloaded"); got != 3 || strings.Count(text.String(), "file=c.pem") != 1 {
 		t.Errorf("%d errors are logged, want 3\n%s", got, &text)
 	}
@@ -151,7 +151,7 @@ func TestCertificateWarnings(t *testing.T) {
 	}
 
 	for _, step := range steps {
-		pemtest.WriteCertificateUntil(t, certFile, step.keyFile, 2, time.Now().Add(step.left))
+		pemtest.WriteCertificateExpiringAt(t, certFile, step.keyFile, 2, time.Now().Add(step.left))
 		for range 2 { // a warning must survive a second reload
 			_, _ = c.Reload()
 		}
@@ -179,7 +179,7 @@ func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the fake clock keeps the periodic check from firing
 		s := &Service{log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}
 		go s.followCertificate(t.Context())
-		s.Reload()
+		s.TriggerCertificateReload()
 		synctest.Wait()
 		if got := c.Leaf().SerialNumber.Int64(); got != 2 {
 			t.Errorf("certificate %d is in use, want 2", got)

@@ -176,8 +176,8 @@ func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 	return longest
 }
 
-// CloseActive closes the connections that have a request in progress.
-func (c *LimitedListener) CloseActive() {
+// CloseActiveConnections closes the connections that have a request in progress.
+func (c *LimitedListener) CloseActiveConnections() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := range c.open {
@@ -187,8 +187,8 @@ func (c *LimitedListener) CloseActive() {
 	}
 }
 
-// Counts returns how many connections are open, how many were closed to make room, and how many were refused.
-func (c *LimitedListener) Counts() (open int, gaveWay, refused uint64) {
+// ConnectionCounts returns how many connections are open, how many were closed to make room, and how many were refused.
+func (c *LimitedListener) ConnectionCounts() (open int, gaveWay, refused uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.open), c.gaveWay, c.refused

@@ -72,7 +72,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 
 	// 1 + 4 + 4 connections are open. The fifth connection from 127.0.0.3 was refused, since its first four were busy. The last
 	// four from 127.0.0.4 evicted idle connections from the same address.
-	if open, evicted, refused := c.Counts(); open != 9 || evicted != 4 || refused != 1 {
+	if open, evicted, refused := c.ConnectionCounts(); open != 9 || evicted != 4 || refused != 1 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, evicted, refused)
 	}
 	if !other.isAnswered(t, "/") {

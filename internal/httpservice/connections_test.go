@@ -113,7 +113,7 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 		}
 	}
 
-	if open, evicted, refused := c.Counts(); open != 8 || evicted != 3*8-6 || refused != 0 {
+	if open, evicted, refused := c.ConnectionCounts(); open != 8 || evicted != 3*8-6 || refused != 0 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 8, %d, 0", open, evicted, refused, 3*8-6)
 	}
 	if half.isAnswered(t, "/") {
@@ -126,14 +126,14 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	if connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
 		t.Error("a ninth connection was answered while 8 were busy, want it refused")
 	}
-	if _, _, refused := c.Counts(); refused != 1 {
+	if _, _, refused := c.ConnectionCounts(); refused != 1 {
 		t.Errorf("%d were refused, want 1", refused)
 	}
 	busy.Close()
 }
 
 // Loopback addresses and trusted proxies have no per-address connection limit, since many clients may be behind them.
-func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
+func TestExemptionsFromPerAddressConnectionLimit(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 	tests := []struct {
@@ -194,7 +194,7 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	if err := ask(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("one more request: got %v, want it to wait", err)
 	}
-	if open, _, _ := c.Counts(); open != 1 {
+	if open, _, _ := c.ConnectionCounts(); open != 1 {
 		t.Errorf("%d connections, want 1", open)
 	}
 }
@@ -242,14 +242,14 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	}
 }
 
-// A node calls CloseActive so that stalled clients cannot delay a change to the node's state.
-func TestCloseActiveKeepsIdleConnections(t *testing.T) {
+// A node calls CloseActiveConnections so that stalled clients cannot delay a change to the node's state.
+func TestClosingActiveConnectionsLeavesIdleOnesOpen(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 100, true)
 	defer close(gate)
 	idle := connect(t, c, "127.0.0.1", "")
 	busy := connect(t, c, "127.0.0.1", "/wait")
-	c.CloseActive()
+	c.CloseActiveConnections()
 	if _, err := io.Copy(io.Discard, busy); err != nil && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("reading the busy connection: got %v, want EOF or a reset", err)
 	}

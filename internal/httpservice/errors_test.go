@@ -10,7 +10,7 @@ import (
 )
 
 // systemd restarts a server that exits with the kind Unavailable, but not one that exits with Invalid.
-func TestTemporaryListenErrorIsUnavailableNotInvalid(t *testing.T) {
+func TestTemporaryListenErrorIsClassifiedAsUnavailable(t *testing.T) {
 	t.Parallel()
 	tests := map[error]error{
 		syscall.EADDRNOTAVAIL:            registry.Unavailable,

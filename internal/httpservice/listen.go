@@ -41,8 +41,8 @@ func ListenHTTP(c Config, maxConns int) (*LimitedListener, error) {
 // AdminSocketDisabled is the admin address that disables the admin socket.
 const AdminSocketDisabled = "off"
 
-// MaxSocketPath is the maximum length of a unix socket's path on the most restrictive of the usual systems.
-const MaxSocketPath = 103
+// MaxSocketPathLength is the maximum length of a unix socket's path on the most restrictive of the usual systems.
+const MaxSocketPathLength = 103
 
 // ListenAdmin opens the admin socket, or returns nil if it is disabled. It replaces a stale socket file. If another process is
 // listening there, the error is ErrAddressInUse.

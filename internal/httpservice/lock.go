@@ -37,7 +37,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 		return nil, err
 	}
 
-	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(fileowner.LockFlags))
+	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(fileowner.LockFileOpenFlags))
 	switch locked, err := lock.TryLock(); {
 	case err != nil:
 		return nil, fmt.Errorf("data directory: lock %s: %w", dir, fileowner.ExplainOpenError(lock.Path(), err))
@@ -47,7 +47,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 			dir, holder(lock.Path()))
 	}
 
-	giveBack := fileowner.PrepareRootWrite(lock.Path())
+	giveBack := fileowner.PrepareWriteAsRoot(lock.Path())
 	last, _ := os.ReadFile(lock.Path())
 	l := &DirLock{file: lock, giveBack: giveBack, killed: strings.HasSuffix(string(last), running+"\n")}
 	l.write(fmt.Sprint(os.Getpid(), running, "\n"))
@@ -56,14 +56,14 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 
 // write replaces the content of the lock file. The content is only used in messages, so errors are ignored.
 func (l *DirLock) write(text string) {
-	if f, err := os.OpenFile(l.file.Path(), fileowner.LockFlags|os.O_TRUNC, 0o600); err == nil {
+	if f, err := os.OpenFile(l.file.Path(), fileowner.LockFileOpenFlags|os.O_TRUNC, 0o600); err == nil {
 		_, _ = f.WriteString(text)
 		_ = f.Close()
 	}
 }
 
-// WarnIfKilled logs a warning if the last process that used the directory ended without releasing the lock.
-func (l *DirLock) WarnIfKilled(log *slog.Logger) {
+// WarnIfLastShutdownUnclean logs a warning if the last process that used the directory ended without releasing the lock.
+func (l *DirLock) WarnIfLastShutdownUnclean(log *slog.Logger) {
 	if l.killed {
 		log.Warn("the last run did not stop cleanly: it crashed or was killed, as for lack of memory, or the machine went down")
 	}

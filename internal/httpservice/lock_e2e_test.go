@@ -21,7 +21,7 @@ import (
 // runs as root accepts any owner.
 func TestLockDirChecksDirectoryOwner(t *testing.T) {
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	const node, other = 54321, 54322
 
 	tests := []struct {
@@ -71,7 +71,7 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 
 func TestLockDirRejectsDirectoryWithOtherUsersFiles(t *testing.T) {
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	dir := t.TempDir()
 	theirs := filepath.Join(dir, "theirs")
 	if err := errors.Join(os.WriteFile(theirs, nil, 0o600), os.Chown(theirs, 12345, 12345)); err != nil {

@@ -38,7 +38,7 @@ func TestLockDirIsExclusive(t *testing.T) {
 	}
 }
 
-func TestUncleanExitIsReportedOnlyIfLockRemains(t *testing.T) {
+func TestUncleanExitIsReportedOnlyIfLockWasNotReleased(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	lock := func(wantWarning bool) *DirLock {
@@ -49,7 +49,7 @@ func TestUncleanExitIsReportedOnlyIfLockRemains(t *testing.T) {
 		}
 
 		var log bytes.Buffer
-		l.WarnIfKilled(slog.New(slog.NewTextHandler(&log, nil)))
+		l.WarnIfLastShutdownUnclean(slog.New(slog.NewTextHandler(&log, nil)))
 		if (log.Len() > 0) != wantWarning {
 			t.Errorf("got the log %q, want a warning: %t", &log, wantWarning)
 		}

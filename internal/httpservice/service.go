@@ -66,9 +66,9 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Lock locks the data directory and returns the Service. The error's kind is Invalid for a bad configuration, and Unavailable if
+// NewWithDirLock locks the data directory and returns the Service. The error's kind is Invalid for a bad configuration, and Unavailable if
 // another process uses the directory.
-func Lock(c Config, log *slog.Logger) (*Service, error) {
+func NewWithDirLock(c Config, log *slog.Logger) (*Service, error) {
 	descriptors, err := OpenFileLimit()
 	if err := cmp.Or(c.Validate(), err); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func Lock(c Config, log *slog.Logger) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	lock.WarnIfKilled(log)
+	lock.WarnIfLastShutdownUnclean(log)
 	if c.OnLock != nil {
 		if err := c.OnLock(); err != nil {
 			return nil, errors.Join(err, lock.Release())
@@ -122,12 +122,12 @@ func (s *Service) DataDir() string { return s.config.Data }
 // Certificate returns the certificate of the listener, or nil without TLS.
 func (s *Service) Certificate() *Certificate { return s.cert }
 
-// Connections returns the listener, or nil if there is none.
-func (s *Service) Connections() *LimitedListener { return s.connections }
+// Listener returns the listener, or nil if there is none.
+func (s *Service) Listener() *LimitedListener { return s.connections }
 
 // Serve serves requests until ctx is done, and then waits for the running handlers.
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
-	server := HTTPServer(h, s.log)
+	server := NewHTTPServer(h, s.log)
 	s.connections.ConfigureServer(server)
 	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2
@@ -160,8 +160,8 @@ func (s *Service) followCertificate(ctx context.Context) {
 	}
 }
 
-// Reload makes Serve check the certificate files immediately.
-func (s *Service) Reload() {
+// TriggerCertificateReload makes Serve check the certificate files immediately.
+func (s *Service) TriggerCertificateReload() {
 	select {
 	case s.reload <- struct{}{}:
 	default: // a check is already pending
@@ -176,9 +176,9 @@ func (s *Service) Close() error {
 	return s.lock.Release()
 }
 
-// HTTPServer returns an http.Server with the limits and time-outs of package wire. A handler that reads or
+// NewHTTPServer returns an http.Server with the limits and time-outs of package wire. A handler that reads or
 // writes for longer than wire.AnswerTimeout must renew its deadlines. The server logs slow and failed requests.
-func HTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
+func NewHTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           requestlog.Handler(handler, log),
 		MaxHeaderBytes:    wire.MaxHeaderBytes,

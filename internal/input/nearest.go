@@ -13,7 +13,7 @@ func fold(name string) string {
 			return -1
 		}
 		return r
-	}, lower(Trim(name)))
+	}, lower(TrimSpaceAndQuotes(name)))
 }
 
 // ParseChoice returns the valid value that matches typed, ignoring case, quotes, whitespace, hyphens and underscores. The error lists

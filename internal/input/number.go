@@ -27,11 +27,13 @@ func NormaliseInt(typed string) string {
 
 // NormaliseAmount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it may be a
 // thousands separator.
-func NormaliseAmount(typed string) string { return cents.ReplaceAllString(Trim(typed), "$1.$2") }
+func NormaliseAmount(typed string) string {
+	return cents.ReplaceAllString(TrimSpaceAndQuotes(typed), "$1.$2")
+}
 
 // ParseBool is like strconv.ParseBool, but ignores case and also accepts yes, no, on and off.
 func ParseBool(typed string) (bool, error) {
-	switch lower(Trim(typed)) {
+	switch lower(TrimSpaceAndQuotes(typed)) {
 	case "true", "t", "1", "yes", "y", "on":
 		return true, nil
 	case "false", "f", "0", "no", "n", "off":
@@ -48,10 +50,10 @@ var days = regexp.MustCompile(`^p?(\d{0,4}) ?(|d|days?|w|weeks?)$`)
 func NormaliseDays(typed string) string {
 	m := days.FindStringSubmatch(lower(spaced(typed)))
 	if m == nil {
-		return Trim(typed)
+		return TrimSpaceAndQuotes(typed)
 	}
 	if m[1] == "" && m[2] != "day" && m[2] != "week" {
-		return Trim(typed)
+		return TrimSpaceAndQuotes(typed)
 	}
 
 	n, err := strconv.Atoi(m[1])
@@ -67,7 +69,7 @@ func NormaliseDays(typed string) string {
 // NormaliseFrequency converts a frequency that a user typed to the form that registry.ParseFrequency accepts: 4/30d becomes
 // 4/P30D, and 1/week becomes 1/P7D.
 func NormaliseFrequency(typed string) string {
-	count, span, ok := strings.Cut(Trim(typed), "/")
+	count, span, ok := strings.Cut(TrimSpaceAndQuotes(typed), "/")
 	if !ok {
 		return count
 	}

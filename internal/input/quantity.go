@@ -17,7 +17,9 @@ var (
 )
 
 // spaced trims a value, and replaces each run of whitespace in it with one space.
-func spaced(typed string) string { return strings.Join(strings.FieldsFunc(Trim(typed), isBlank), " ") }
+func spaced(typed string) string {
+	return strings.Join(strings.FieldsFunc(TrimSpaceAndQuotes(typed), isBlank), " ")
+}
 
 const day = 24 * time.Hour
 

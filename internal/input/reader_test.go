@@ -74,7 +74,7 @@ func TestInvalidUTF8IsRejectedExceptInComments(t *testing.T) {
 	}
 }
 
-func TestReaderRejectsUTF32AndUTF16WithoutBOM(t *testing.T) {
+func TestUnsupportedUnicodeEncodingsAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, saved := range map[string]encoding.Encoding{
 		"UTF-16LE":           unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
@@ -92,7 +92,7 @@ func TestReaderRejectsUTF32AndUTF16WithoutBOM(t *testing.T) {
 	}
 }
 
-func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
+func TestTextDecoding(t *testing.T) {
 	t.Parallel()
 
 	// Each key is a file's content, and its value is the decoded text.

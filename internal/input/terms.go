@@ -34,7 +34,7 @@ func TermName(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
 // ParseTerm returns the name of the term whose name or label matches typed, ignoring case and a "pd:" or "dpv:" prefix. A full IRI is
 // returned unchanged. The error suggests the closest terms, and does not include the input.
 func (v Vocabulary) ParseTerm(typed string) (string, error) {
-	word := Trim(typed)
+	word := TrimSpaceAndQuotes(typed)
 	if prefix, rest, ok := strings.Cut(word, ":"); ok && (lower(prefix) == "pd" || lower(prefix) == "dpv") {
 		word = rest
 	} else if ok {

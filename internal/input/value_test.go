@@ -35,7 +35,7 @@ func infallible(clean func(string) string) func(string) (string, error) {
 
 // ParseID removes what mail programs and word processors add: spaces, quotes, capitals and line breaks. It rejects look-alike
 // letters, here a Cyrillic "с" and the Kelvin sign, and the error names them.
-func TestIDCleansPastedIdentifiers(t *testing.T) {
+func TestPastedIdentifiersAreNormalised(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, ParseID, map[string]string{
 		" " + alice + "\u00a0":                              alice,
@@ -110,7 +110,7 @@ func TestDurationsSizesAndNumbersAreParsedLeniently(t *testing.T) {
 	expectParsed(t, ParseBool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
 }
 
-func TestCountryCodeIsParsedWithWarningIfUnassigned(t *testing.T) {
+func TestCountryCodeParsing(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, ParseCountry, map[string]string{
 		"DE":      "de",
@@ -143,7 +143,7 @@ func TestCountryCodeIsParsedWithWarningIfUnassigned(t *testing.T) {
 	}
 }
 
-func TestVocabularyTermIsParsedOrGetsSuggestion(t *testing.T) {
+func TestVocabularyTermParsing(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, Classes.ParseTerm, map[string]string{
 		"health":                      "Health",
@@ -170,7 +170,7 @@ func TestVocabularyTermIsParsedOrGetsSuggestion(t *testing.T) {
 	}
 }
 
-func TestNearestSuggestsSimilarNames(t *testing.T) {
+func TestSimilarNameSuggestions(t *testing.T) {
 	t.Parallel()
 	valid := []string{"resolve", "resolver", "restore", "log-level", "ca", "key", "sign-key"}
 	expectParsed(t, infallible(func(typed string) string { return strings.Join(ClosestMatches(typed, valid), " ") }), map[string]string{

@@ -111,7 +111,7 @@ func TestStalledAgentTimesOutInsteadOfReportingBusy(t *testing.T) {
 
 // A node may sign a checkpoint while the server makes a test signature. Even with a very slow hardware module, both calls must be
 // admitted if they fit in the timeout.
-func TestSlowAgentServesTwoCallsInTime(t *testing.T) {
+func TestTwoConcurrentCallsToSlowSSHAgentSucceed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()
 		a := newSlowAgent(1800 * time.Millisecond)

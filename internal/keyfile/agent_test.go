@@ -120,7 +120,7 @@ func (brokenModule) Sign(ssh.PublicKey, []byte) (*ssh.Signature, error) {
 	return nil, errors.New("broken")
 }
 
-func TestAgentFailuresAreExplainedAndSigningRecovers(t *testing.T) {
+func TestSigningDuringAndAfterSSHAgentOutage(t *testing.T) {
 	f := newAgentFixture(t, jws.Ed25519)
 	f.wantOutage(CommandTimeout, "start the agent")
 

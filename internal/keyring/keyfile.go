@@ -19,9 +19,9 @@ type KeyFile struct {
 	Saved     []byte // the file as it is on disk
 }
 
-// PeekKey reads a key file without decrypting it. Like ssh, it rejects an unencrypted private key that other users can access.
+// ReadWithoutDecrypting reads a key file without decrypting it. Like ssh, it rejects an unencrypted private key that other users can access.
 // The error is fs.ErrNotExist if the file is missing.
-func PeekKey(path string) (KeyFile, error) {
+func ReadWithoutDecrypting(path string) (KeyFile, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
@@ -52,17 +52,17 @@ func PeekKey(path string) (KeyFile, error) {
 	return k, nil
 }
 
-// OpenKey reads a key file like PeekKey, and decrypts it if needed. A Keyring decrypts each file only once. OpenKey is not safe
+// OpenKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only once. OpenKey is not safe
 // for concurrent use.
 func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
-	k, err := PeekKey(path)
+	k, err := ReadWithoutDecrypting(path)
 	if err != nil {
 		return k, err
 	}
 	return ring.DecryptKey(k)
 }
 
-// DecryptKey decrypts and parses a key file that PeekKey returned. It returns an unencrypted file unchanged.
+// DecryptKey decrypts and parses a key file that ReadWithoutDecrypting returned. It returns an unencrypted file unchanged.
 func (ring *Keyring) DecryptKey(k KeyFile) (KeyFile, error) {
 	if k.Plain != nil {
 		return k, nil
@@ -94,8 +94,8 @@ type decryptResult struct {
 	err   error
 }
 
-// ReadKey opens a key file and returns its private key. It fails if the file holds only a public key.
-func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
+// ReadPrivateKey opens a key file and returns its private key. It fails if the file holds only a public key.
+func (ring *Keyring) ReadPrivateKey(path string) (jws.PrivateKey, error) {
 	k, err := ring.OpenKey(path)
 	switch {
 	case err != nil:

@@ -55,7 +55,7 @@ type Signer struct {
 // of a key in the wallet directory. Its errors are usage errors.
 func (ring *Keyring) Key(name string) (Signer, error) {
 	file, inWallet := ring.KeyPath(name)
-	key, err := ring.ReadKey(file)
+	key, err := ring.ReadPrivateKey(file)
 	if err != nil && !exists(file) {
 		return Signer{}, errtag.Usagef("%w%s", err, ring.nearKey(name))
 	} else if err != nil {

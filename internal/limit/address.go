@@ -30,7 +30,7 @@ func (c *ClientIdentifier) Source(r *http.Request) Source {
 		return Source{Exempt: true}
 	}
 
-	addr, local := c.Address(r)
+	addr, local := c.ClientAddress(r)
 	from := SourceOf(addr)
 	from.Exempt = local && !c.LoopbackToo
 	return from
@@ -69,12 +69,12 @@ func (c *ClientIdentifier) WarnIfUntrustedProxy(r *http.Request, log *slog.Logge
 	}
 }
 
-// Address returns the client address whose limits apply to r. local reports whether a program on this machine sent the request.
+// ClientAddress returns the client address whose limits apply to r. local reports whether a program on this machine sent the request.
 //
 // Behind trusted proxies, the client is the rightmost address in X-Forwarded-For that is not a trusted proxy, because the client
 // can forge anything to its left. Requests whose address cannot be parsed share the zero address and its limits. Requests from a
 // unix socket also get the zero address, but are local.
-func (c *ClientIdentifier) Address(r *http.Request) (addr netip.Addr, local bool) {
+func (c *ClientIdentifier) ClientAddress(r *http.Request) (addr netip.Addr, local bool) {
 	port, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return netip.Addr{}, r.RemoteAddr == "@" || r.RemoteAddr == "" // a unix socket
@@ -126,7 +126,7 @@ func parseHop(s string) (netip.Addr, bool) {
 
 // forItself reports whether a local program sent r on its own behalf, and not as a proxy or as a browser running a web page. r
 // must come from a loopback address.
-func forItself(r *http.Request) bool { return !FromWebPage(r) && !throughProxy(r) }
+func forItself(r *http.Request) bool { return !IsFromWebPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.
 func throughProxy(r *http.Request) bool { return !IsLoopbackHost(r.Host) || isForwarded(r) }
@@ -135,9 +135,9 @@ func isForwarded(r *http.Request) bool {
 	return len(r.Header["X-Forwarded-For"]) > 0 || len(r.Header["Forwarded"]) > 0
 }
 
-// FromWebPage reports whether a web page made the request, judging by the headers that browsers send to loopback addresses. A
+// IsFromWebPage reports whether a web page made the request, judging by the headers that browsers send to loopback addresses. A
 // page can evade this check with DNS rebinding: see IsLoopbackHost.
-func FromWebPage(r *http.Request) bool {
+func IsFromWebPage(r *http.Request) bool {
 	return len(r.Header["Origin"]) > 0 || len(r.Header["Sec-Fetch-Site"]) > 0
 }
 

@@ -40,7 +40,7 @@ func TestClientAddress(t *testing.T) {
 
 	for name, c := range tests {
 		r := &http.Request{RemoteAddr: c.remote, Host: "127.0.0.1:7400", Header: http.Header{"X-Forwarded-For": c.header}}
-		got, local := (&ClientIdentifier{Proxies: c.proxies}).Address(r)
+		got, local := (&ClientIdentifier{Proxies: c.proxies}).ClientAddress(r)
 		if got.String() != c.want || local != c.local {
 			t.Errorf("%s: got %s, local %v, want %s, local %v", name, got, local, c.want, c.local)
 		}

@@ -82,8 +82,8 @@ func (b *Budget) Release(from Source, n int64) {
 // Used returns the amount that all clients together hold.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// HeldBy returns the amount that a client's address holds.
-func (b *Budget) HeldBy(from Source) int64 {
+// UsedBy returns the amount that a client's address holds.
+func (b *Budget) UsedBy(from Source) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.held[from.Address]

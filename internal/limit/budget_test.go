@@ -11,7 +11,7 @@ import (
 
 // A new client must find room, however many earlier clients have taken all they can. Once everything is released, the budget must
 // be empty.
-func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
+func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 	t.Parallel()
 	const total = 1000
 

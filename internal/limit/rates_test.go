@@ -60,7 +60,7 @@ func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 }
 
 // The table must stay bounded however many addresses appear, and must not evict the one address that is over its limit.
-func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
+func TestRateLimiterDoesNotEvictThrottledAddress(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
 	b := NewBuckets[netip.Addr](1, 2)

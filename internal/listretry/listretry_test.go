@@ -38,7 +38,7 @@ func TestItemsShareRetryWindowDuringOutage(t *testing.T) {
 	})
 }
 
-func TestFailingItemGivesUpEvenIfOthersSucceed(t *testing.T) {
+func TestItemRetriesAreBoundedWhileOtherItemsSucceed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		began := time.Now()

@@ -54,7 +54,7 @@ func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 
 	age := time.Duration(s.records.Now()-p.AsOf) * time.Millisecond
 	const ageKnown = true
-	at.Staleness = StalenessValue(age, ageKnown)
+	at.Staleness = StalenessHeaderValue(age, ageKnown)
 	if p.Stale {
 		at.stale = []string{"true"}
 	}
@@ -85,9 +85,9 @@ var stalenessValues = func() (values [64][]string) {
 
 var valueUnknown = []string{wire.StalenessUnknown}
 
-// StalenessValue returns the Dcann-Staleness header value, which is the age in seconds, rounded up. If the age is not known, it
+// StalenessHeaderValue returns the Dcann-Staleness header value, which is the age in seconds, rounded up. If the age is not known, it
 // returns wire.StalenessUnknown.
-func StalenessValue(age time.Duration, known bool) []string {
+func StalenessHeaderValue(age time.Duration, known bool) []string {
 	if !known {
 		return valueUnknown
 	}

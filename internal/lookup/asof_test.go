@@ -19,7 +19,7 @@ func TestStalenessHeaderRoundsUpToSeconds(t *testing.T) {
 		{63 * time.Second, true, "63"}, {63*time.Second + 1, true, "64"}, {48 * time.Hour, true, "172800"},
 		{0, false, wire.StalenessUnknown}, {time.Second, false, wire.StalenessUnknown},
 	} {
-		if got := StalenessValue(c.age, c.known); len(got) != 1 || got[0] != c.want {
+		if got := StalenessHeaderValue(c.age, c.known); len(got) != 1 || got[0] != c.want {
 			t.Errorf("age %v, known %v: got %q, want %s", c.age, c.known, got, c.want)
 		}
 	}

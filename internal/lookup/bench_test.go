@@ -11,9 +11,9 @@ import (
 )
 
 // unchanging is a stub Source for which every cached response is current.
-type unchanging struct{ Source }
+type unchanging struct{ RecordSource }
 
-func (unchanging) Current(*view.Stamp, *view.Proof) bool { return true }
+func (unchanging) Current(*view.ChangeStamp, *view.Proof) bool { return true }
 
 // BenchmarkRender measures rendering a response and looking it up in the cache, without HTTP.
 func BenchmarkRender(b *testing.B) {

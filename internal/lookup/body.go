@@ -143,9 +143,9 @@ func BodyReadError(err error) error {
 		return err
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return Invalid("the request body ends before its announced length")
+		return InvalidRequestf("the request body ends before its announced length")
 	}
-	return Invalid("the request body could not be read: the connection failed")
+	return InvalidRequestf("the request body could not be read: the connection failed")
 }
 
 // quoted quotes a client's input for an error message, and truncates it to 80 bytes.

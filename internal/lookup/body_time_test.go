@@ -93,7 +93,7 @@ func serveInMemory(t *testing.T, version int, handler http.HandlerFunc) *http.Cl
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(version == 1)
 	protocols.SetUnencryptedHTTP2(version == 2)
-	server := serving.HTTPServer(handler, slog.New(slog.DiscardHandler))
+	server := serving.NewHTTPServer(handler, slog.New(slog.DiscardHandler))
 	server.Protocols = protocols
 	l := memnet.Listen()
 	var serving sync.WaitGroup

@@ -58,7 +58,7 @@ func (s *Resources) newChunkCompressor(coding string, from limit.Source) *chunkC
 func (p *chunkCompressor) compress(step func(compressor) error) ([]byte, error) {
 	p.resources.CompressTokens <- struct{}{}
 	defer func() { <-p.resources.CompressTokens }()
-	defer p.resources.Throttle.PauseAfter(time.Now())
+	defer p.resources.Throttle.PauseIfOverloaded(time.Now())
 
 	p.out.Reset()
 	err := step(p.to)

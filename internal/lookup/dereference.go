@@ -107,13 +107,13 @@ func locate(endpoint, ref, fragment string) (string, error) {
 	target := base.ResolveReference(rel)
 	if fragment != "" {
 		if target, err = url.Parse(target.String() + "#" + fragment); err != nil {
-			return "", Invalid("fragment %s: %.80v", quoted(fragment), err)
+			return "", InvalidRequestf("fragment %s: %.80v", quoted(fragment), err)
 		}
 	}
 
 	sameAuthority := target.Scheme == base.Scheme && target.Host == base.Host && target.User == nil
 	if !sameAuthority || !isBelow(base.EscapedPath(), target.EscapedPath()) {
-		return "", Invalid("relativeRef %s points outside the service's endpoint", quoted(ref))
+		return "", InvalidRequestf("relativeRef %s points outside the service's endpoint", quoted(ref))
 	}
 	return target.String(), nil
 }
@@ -122,15 +122,15 @@ func locate(endpoint, ref, fragment string) (string, error) {
 // set, ref must not have a fragment of its own. The error's kind is Invalid.
 func parseReference(ref, fragment string) (*url.URL, error) {
 	if !consistsOf(ref, "-._~!$&'()*+,;=:@/?#") || strings.Count(ref, "#") > 1 {
-		return nil, Invalid("relativeRef %s: expected a relative reference of RFC 3986", quoted(ref))
+		return nil, InvalidRequestf("relativeRef %s: expected a relative reference of RFC 3986", quoted(ref))
 	}
 
 	rel, err := url.Parse(ref)
 	if err != nil || hasSchemeOrAuthority(rel) || strings.HasPrefix(ref, "//") {
-		return nil, Invalid("relativeRef %s: expected a path, without scheme or host", quoted(ref))
+		return nil, InvalidRequestf("relativeRef %s: expected a path, without scheme or host", quoted(ref))
 	}
 	if fragment != "" && strings.Contains(ref, "#") {
-		return nil, Invalid("the parameter 'relativeRef' (%s) and the DID URL both have a fragment (#...): "+
+		return nil, InvalidRequestf("the parameter 'relativeRef' (%s) and the DID URL both have a fragment (#...): "+
 			"remove one of the two fragments", quoted(ref))
 	}
 	return rel, nil

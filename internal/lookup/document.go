@@ -36,7 +36,7 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 	return appendWithContext(dst, context, &d)
 }
 
-// WithoutStolenKeys returns the keys in an organisation's view v, except those that may be stolen. A DID document must not list
+// KeysExcludingStolen returns the keys in an organisation's view v, except those that may be stolen. A DID document must not list
 // stolen keys, even in an earlier version: libraries such as did-jwt accept any listed key, and a thief can name any version in a
 // JWT's issuer.
 //
@@ -45,7 +45,7 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 //
 // ring is nil if the organisation never had a key of its own, or if a resolver read the record from a cache that an earlier
 // release wrote. Stolen keys cannot be identified then, so all retired keys are dropped, as are all keys of an undone version.
-func WithoutStolenKeys(v *view.Record, ring registry.Keyring) []registry.Key {
+func KeysExcludingStolen(v *view.Record, ring registry.Keyring) []registry.Key {
 	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {
 			return k.Retired != nil || v.Undone

@@ -25,8 +25,8 @@ import (
 
 // This file turns the errors of handlers into responses and log lines.
 
-// Invalid returns an error of kind Invalid: the request is at fault.
-func Invalid(format string, args ...any) error {
+// InvalidRequestf returns an error of kind Invalid: the request is at fault.
+func InvalidRequestf(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
@@ -43,8 +43,8 @@ func (e *httpError) Error() string { return e.problem.Detail }
 // Unwrap returns Invalid: the request is at fault, not this node.
 func (e *httpError) Unwrap() error { return registry.Invalid }
 
-// RouteNotServed returns a 404 error for a route that this server does not offer. detail says where to go instead.
-func RouteNotServed(detail string) error {
+// NewRouteNotFoundError returns a 404 error for a route that this server does not offer. detail says where to go instead.
+func NewRouteNotFoundError(detail string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, detail)}
 }
 
@@ -144,7 +144,7 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	if he, ok := errors.AsType[*httpError](err); ok && he.header != "" {
 		h[he.header] = []string{he.value}
 	}
-	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(BodyUnreadKey) != nil
+	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(ContextKeyUnreadBody) != nil
 	if bodyUnread {
 		h["Connection"] = []string{"close"} // so that the rest of the body need not be read
 	}
@@ -213,7 +213,7 @@ func (s *Resources) problem(err error) wire.Problem {
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {
-		requestlog.SetReason(w, cmp.Or(errtext.Cause(err), string(registry.KindOf(err))))
+		requestlog.SetFailureReason(w, cmp.Or(errtext.Cause(err), string(registry.KindOf(err))))
 		return
 	}
 
@@ -224,10 +224,10 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	case c.Request().Context().Err() != nil: // the client may have disconnected
 	case rt.name == wire.PathReady:
 		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
-			s.Log.Log(context.Background(), requestlog.UnavailableLogLevel(w), "not ready", args...)
+			s.Log.Log(context.Background(), requestlog.LogLevelForOutage(w), "not ready", args...)
 		}
 	default:
-		requestlog.LogUnanswered(w, s.Log, s.unansweredLevel(w, err), args...)
+		requestlog.LogUnansweredRequest(w, s.Log, s.unansweredLevel(w, err), args...)
 	}
 }
 
@@ -236,7 +236,7 @@ func (s *Server) unansweredLevel(w http.ResponseWriter, err error) slog.Level {
 	if s.options.IsRoutine != nil && s.options.IsRoutine(err) {
 		return slog.LevelInfo
 	}
-	return requestlog.UnavailableLogLevel(w)
+	return requestlog.LogLevelForOutage(w)
 }
 
 // failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
@@ -248,9 +248,9 @@ func failureAttrs(requestID string, err error) []any {
 	return args
 }
 
-// BatchLineProblem returns the problem document for one failed line of a batch. An internal error is logged with the request ID,
+// ProblemForBatchLine returns the problem document for one failed line of a batch. An internal error is logged with the request ID,
 // which the problem document also carries. The server log must never contain a record's DID.
-func (s *Resources) BatchLineProblem(requestID string, err error) wire.Problem {
+func (s *Resources) ProblemForBatchLine(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
 		s.Log.Error("an operation in a batch request failed", failureAttrs(requestID, err)...)
@@ -262,8 +262,8 @@ func (s *Resources) BatchLineProblem(requestID string, err error) wire.Problem {
 // instance returns the value of a problem document's "instance" member for a request ID.
 func instance(requestID string) string { return httpheader.RequestURNPrefix + requestID }
 
-// BodyUnreadKey is the echo.Context key that a handler sets if it did not read the whole request body.
-const BodyUnreadKey = "unread"
+// ContextKeyUnreadBody is the echo.Context key that a handler sets if it did not read the whole request body.
+const ContextKeyUnreadBody = "unread"
 
 // RequestID returns the ID of the request. It generates one at the first call, because most requests need none.
 func RequestID(c *echo.Context) string { return requestlog.ID(ResponseOf(c).ResponseWriter) }

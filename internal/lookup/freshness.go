@@ -6,27 +6,27 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Freshness is how fresh the client requires a read to be. Source.ReadBarrier enforces it. Consistency is one of:
+// RequiredFreshness is how fresh the client requires a read to be. Source.ReadBarrier enforces it. Consistency is one of:
 //
 //   - stale: whatever this node has.
 //   - bounded (the default): data that is at most wire.MaxStaleness behind the leader.
 //   - linearizable: every write that was acknowledged before the read.
 //
 // MinIndex is a Raft index that this node must have applied. A client sends it to read its own writes.
-type Freshness struct {
+type RequiredFreshness struct {
 	Consistency wire.Consistency
 	MinIndex    wire.Cursor
 }
 
 // extractFreshness reads consistency and min_index from a query, and deletes them from it. The error's kind is
 // Invalid.
-func extractFreshness(q url.Values) (Freshness, error) {
-	f := Freshness{Consistency: wire.Bounded}
+func extractFreshness(q url.Values) (RequiredFreshness, error) {
+	f := RequiredFreshness{Consistency: wire.Bounded}
 	if q.Has(wire.ParamConsistency) {
 		f.Consistency = wire.Consistency(q.Get(wire.ParamConsistency))
 		known := f.Consistency == wire.Bounded || f.Consistency == wire.Linearizable || f.Consistency == wire.Stale
 		if !known || len(q[wire.ParamConsistency]) != 1 {
-			return f, Invalid("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.Consistency)
+			return f, InvalidRequestf("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.Consistency)
 		}
 	}
 
@@ -34,7 +34,7 @@ func extractFreshness(q url.Values) (Freshness, error) {
 		text := q.Get(wire.ParamMinIndex)
 		var err error
 		if f.MinIndex, err = wire.ParseCursor(text); err != nil || text == wire.CursorStart {
-			return f, Invalid("min_index %.60q: expected an index from the Dcann-Index header, "+
+			return f, InvalidRequestf("min_index %.60q: expected an index from the Dcann-Index header, "+
 				"<timeline>.<number> or a number alone", text)
 		}
 	}

@@ -73,8 +73,8 @@ func AppendMemberName(dst []byte, name string) []byte {
 	return append(dst, '"', ':')
 }
 
-// AppendUint writes ,"name": and the number n.
-func AppendUint(dst []byte, name string, n uint64) []byte {
+// AppendUintMember writes ,"name": and the number n.
+func AppendUintMember(dst []byte, name string, n uint64) []byte {
 	return strconv.AppendUint(AppendMemberName(dst, name), n, 10)
 }
 

@@ -35,7 +35,7 @@ func (s *resolveHandlers) jwks(c *echo.Context) error {
 	role := registry.Role(q.Get(wire.ParamAccredited))
 	as, known := accreditedSets[role]
 	if !known {
-		return Invalid("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
+		return InvalidRequestf("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
 	}
 	if fresh.Consistency == wire.Stale { // a partitioned node may have missed a revocation
 		fresh.Consistency = wire.Bounded

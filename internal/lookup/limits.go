@@ -59,15 +59,17 @@ func (l *Limits) request(from limit.Source, n float64) error {
 	return nil
 }
 
-// Charge counts n extra requests against the client's rate limit, for the work that an accepted request caused. It uses a
+// ChargeExtraRequests counts n extra requests against the client's rate limit, for the work that an accepted request caused. It uses a
 // negative Refund, which unlike Take always succeeds.
-func (l *Limits) Charge(from limit.Source, n int) { l.Requests.Refund(from, -float64(n), time.Now()) }
+func (l *Limits) ChargeExtraRequests(from limit.Source, n int) {
+	l.Requests.Refund(from, -float64(n), time.Now())
+}
 
-// CountCreation counts one new record against the client's limit. The caller calls refund if no record was created after all.
+// ChargeCreationQuota counts one new record against the client's limit. The caller calls refund if no record was created after all.
 // The error's kind is Quota.
-func (l *Limits) CountCreation(r *http.Request) (refund func(), err error) {
+func (l *Limits) ChargeCreationQuota(r *http.Request) (refund func(), err error) {
 	from := l.Source(r)
-	addr, _ := l.Address(r)
+	addr, _ := l.ClientAddress(r)
 	for _, q := range l.networks {
 		if !from.Exempt && q.Network.Contains(addr) {
 			return q.creation()

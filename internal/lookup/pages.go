@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// EntriesPerPageStep is the number of entries that a Page renders in one step.
-const EntriesPerPageStep = 16
+// EntriesPerRenderStep is the number of entries that a Page renders in one step.
+const EntriesPerRenderStep = 16
 
-// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextStepSize.
+// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextRenderStepSize.
 const NoEntryLimit = 0
 
 // Page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
@@ -77,17 +77,17 @@ func (p *Page) pauseAfterStep() {
 	p.began = time.Now()
 }
 
-// NextStepSize returns how many entries the next step may have. 0 means that the page is full.
-func (p *Page) NextStepSize() int {
+// NextRenderStepSize returns how many entries the next step may have. 0 means that the page is full.
+func (p *Page) NextRenderStepSize() int {
 	if len(p.Body) >= wire.MaxPageBytes {
 		return 0
 	}
-	return min(p.Left, EntriesPerPageStep)
+	return min(p.Left, EntriesPerRenderStep)
 }
 
-// EndStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done because the
+// FinishRenderStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done because the
 // client has disconnected.
-func (p *Page) EndStep(ctx context.Context, n int) error {
+func (p *Page) FinishRenderStep(ctx context.Context, n int) error {
 	p.Left -= n
 	p.pauseAfterStep()
 	if err := ctx.Err(); err != nil {
@@ -103,13 +103,13 @@ func (p *Page) EndStep(ctx context.Context, n int) error {
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// Yield is used instead of EndStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect,
+// Yield is used instead of FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect,
 // and reserves memory.
-func (p *Page) Yield(ctx context.Context) error { return p.EndStep(ctx, 0) }
+func (p *Page) Yield(ctx context.Context) error { return p.FinishRenderStep(ctx, 0) }
 
 // Send writes the page as the response, with the given freshness headers.
 func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
-	if p.Memory.Size() > 0 { // EndStep has reserved the maximum; adjust that to the real size
+	if p.Memory.Size() > 0 { // FinishRenderStep has reserved the maximum; adjust that to the real size
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func (a *arrayStream) Write(lines []byte) error {
 
 	// The newline after each element becomes a comma before that element, so the text keeps its length: "a\nb\n" becomes ",a,b".
 	// In the first write, the leading comma is replaced by the opening bracket.
-	copy(lines[1:], JoinLines(lines))
+	copy(lines[1:], JoinLinesWithCommas(lines))
 	lines[0] = ','
 	if !a.opened {
 		lines[0] = '['
@@ -58,8 +58,8 @@ func (a *arrayStream) End() error {
 	return a.Stream.End()
 }
 
-// JoinLines converts whole NDJSON lines to comma-separated values, in place.
-func JoinLines(lines []byte) []byte {
+// JoinLinesWithCommas converts whole NDJSON lines to comma-separated values, in place.
+func JoinLinesWithCommas(lines []byte) []byte {
 	lines = bytes.TrimSuffix(lines, []byte("\n"))
 	for rest := lines; ; {
 		i := bytes.IndexByte(rest, '\n')

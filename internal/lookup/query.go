@@ -24,14 +24,14 @@ func ParseQuery(r *http.Request, allowed ...string) (url.Values, error) {
 
 	for name, values := range q {
 		if len(values) > 1 {
-			return nil, Invalid("query parameter %.40q is given %d times: expected once", name, len(values))
+			return nil, InvalidRequestf("query parameter %.40q is given %d times: expected once", name, len(values))
 		}
 		known := slices.Contains(allowed, name)
 		if !known && len(allowed) == 0 {
-			return nil, Invalid("query parameter %.40q: this path takes no parameters", name)
+			return nil, InvalidRequestf("query parameter %.40q: this path takes no parameters", name)
 		}
 		if !known {
-			return nil, Invalid("query parameter %.40q: expected one of %s", name, strings.Join(allowed, ", "))
+			return nil, InvalidRequestf("query parameter %.40q: expected one of %s", name, strings.Join(allowed, ", "))
 		}
 	}
 	return q, nil
@@ -40,20 +40,20 @@ func ParseQuery(r *http.Request, allowed ...string) (url.Values, error) {
 func decodeQuery(raw string) (url.Values, error) {
 	q, err := url.ParseQuery(raw)
 	if err != nil {
-		return nil, Invalid("query: %.80v", err)
+		return nil, InvalidRequestf("query: %.80v", err)
 	}
 	return q, nil
 }
 
 // ParseReadQuery is like ParseQuery, but also accepts the parameters consistency and min_index, and returns them as a Freshness.
-func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, Freshness, error) {
+func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, RequiredFreshness, error) {
 	if r.URL.RawQuery == "" {
-		return nil, Freshness{Consistency: wire.Bounded}, nil
+		return nil, RequiredFreshness{Consistency: wire.Bounded}, nil
 	}
 
 	q, err := ParseQuery(r, append(allowed, wire.ParamConsistency, wire.ParamMinIndex)...)
 	if err != nil {
-		return nil, Freshness{}, err
+		return nil, RequiredFreshness{}, err
 	}
 	f, err := extractFreshness(q)
 	return q, f, err
@@ -63,13 +63,13 @@ func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, Freshness, 
 func ParseUint(q url.Values, name string) (uint64, error) {
 	n, err := strconv.ParseInt(q.Get(name), 10, 64)
 	if err != nil || n < 0 {
-		return 0, Invalid("%s %.24q: expected an integer from 0 to 2^63-1, such as 17", name, q.Get(name))
+		return 0, InvalidRequestf("%s %.24q: expected an integer from 0 to 2^63-1, such as 17", name, q.Get(name))
 	}
 	return uint64(n), nil
 }
 
-// OptionalUint is like ParseUint, but returns 0 if the parameter is absent.
-func OptionalUint(q url.Values, name string) (uint64, error) {
+// ParseOptionalUint is like ParseUint, but returns 0 if the parameter is absent.
+func ParseOptionalUint(q url.Values, name string) (uint64, error) {
 	if !q.Has(name) {
 		return 0, nil
 	}
@@ -84,7 +84,7 @@ func ParseBool(q url.Values, name string, def bool) (bool, error) {
 	case text == "true" || text == "false":
 		return text == "true", nil
 	default:
-		return def, Invalid("%s %.20q: expected true or false", name, text)
+		return def, InvalidRequestf("%s %.20q: expected true or false", name, text)
 	}
 }
 
@@ -95,7 +95,7 @@ func ParseLimit(q url.Values, def, maximum int) (int, error) {
 	}
 	n, err := ParseUint(q, wire.ParamLimit)
 	if err != nil || n < 1 || n > uint64(maximum) {
-		return 0, Invalid("limit %.24q: expected 1 to %d", q.Get(wire.ParamLimit), maximum)
+		return 0, InvalidRequestf("limit %.24q: expected 1 to %d", q.Get(wire.ParamLimit), maximum)
 	}
 	return int(n), nil
 }
@@ -106,10 +106,10 @@ func ParseBundleQuery(q url.Values) (want proof.Query, err error) {
 	if _, err := parseHint(q); err != nil {
 		return want, err
 	}
-	if want.From, err = OptionalUint(q, wire.ParamFrom); err != nil {
+	if want.From, err = ParseOptionalUint(q, wire.ParamFrom); err != nil {
 		return want, err
 	}
-	if want.PolicyFrom, err = OptionalUint(q, wire.ParamPolicyFrom); err != nil {
+	if want.PolicyFrom, err = ParseOptionalUint(q, wire.ParamPolicyFrom); err != nil {
 		return want, err
 	}
 	if q.Has(wire.ParamVersion) {
@@ -125,7 +125,7 @@ func parseHint(q url.Values) (registry.Country, error) {
 	}
 	hint, err := registry.ParseCountry(q.Get(wire.ParamHint))
 	if err != nil {
-		return "", Invalid("%s: %v", wire.ParamHint, err)
+		return "", InvalidRequestf("%s: %v", wire.ParamHint, err)
 	}
 	return hint, nil
 }

@@ -11,7 +11,7 @@ import (
 
 // report builds the readiness report for /readyz and the home page.
 func (s *Server) report(checks readiness.List) readiness.Report {
-	server := readiness.Server{Version: s.config.Version}
+	server := readiness.ServerInfo{Version: s.config.Version}
 	if s.config.Role != nil {
 		server.Role = s.config.Role()
 	}

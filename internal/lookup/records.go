@@ -30,7 +30,7 @@ func renderRecord(buffer []byte, v *view.Record, now registry.Millis) (*rendered
 
 // serveRecord responds with the record named in the path, in the given representation. It first waits until the data meets the
 // requested freshness. It then sends the cached response, or calls render on a cache miss.
-func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Freshness, as representation, render recordRenderer) error {
+func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh RequiredFreshness, as representation, render recordRenderer) error {
 	r := c.Request()
 	did, err := didParam(c)
 	if err != nil {
@@ -91,7 +91,7 @@ func didParam(c *echo.Context) (string, error) {
 	}
 	plain, err := url.PathUnescape(did)
 	if err != nil {
-		return "", Invalid("invalid identifier in the path: %.80v", err)
+		return "", InvalidRequestf("invalid identifier in the path: %.80v", err)
 	}
 	return plain, nil
 }

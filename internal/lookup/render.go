@@ -51,14 +51,14 @@ func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Mill
 	}
 
 	dst = AppendStringMember(dst, "head", v.Head)
-	dst = AppendUint(dst, "seq", v.Seq)
-	dst = AppendTime(dst, "created", v.Created)
-	dst = AppendTime(dst, "updated", v.Updated)
+	dst = AppendUintMember(dst, "seq", v.Seq)
+	dst = AppendTimeMember(dst, "created", v.Created)
+	dst = AppendTimeMember(dst, "updated", v.Updated)
 	if showsFinalAt(v, now) {
-		dst = AppendTime(dst, "finalAt", v.FinalAt)
+		dst = AppendTimeMember(dst, "finalAt", v.FinalAt)
 	}
 	if v.Proof == nil { // only a node knows the record's log position
-		dst = AppendUint(dst, "position", v.Position)
+		dst = AppendUintMember(dst, "position", v.Position)
 	}
 
 	if v.Status == registry.Active || who == holder {
@@ -92,8 +92,8 @@ func closeProved(dst []byte, name string, v *view.Record) []byte {
 	return append(dst, '}')
 }
 
-// AppendTime writes ,"name": and the given time.
-func AppendTime(dst []byte, name string, at registry.Millis) []byte {
+// AppendTimeMember writes ,"name": and the given time.
+func AppendTimeMember(dst []byte, name string, at registry.Millis) []byte {
 	dst = append(AppendMemberName(dst, name), '"')
 	return append(wire.AppendTime(dst, at), '"')
 }
@@ -171,9 +171,9 @@ func appendEndpoint(dst []byte, s *registry.Strand, e registry.Endpoint) []byte 
 func appendOrgStatus(dst []byte, o *view.Organisation) []byte {
 	dst = append(dst, `{"status":`...)
 	dst = AppendString(dst, o.OrgStatus)
-	dst = AppendUint(dst, "epoch", o.Epoch) // rises when the organisation's legal identity changes, as by a sale
+	dst = AppendUintMember(dst, "epoch", o.Epoch) // rises when the organisation's legal identity changes, as by a sale
 	if o.Since != 0 {
-		dst = AppendTime(dst, "since", o.Since)
+		dst = AppendTimeMember(dst, "since", o.Since)
 	}
 	if o.Reason != "" {
 		dst = AppendStringMember(dst, "reason", o.Reason)

@@ -343,15 +343,15 @@ func TestJWKSetOfMovedPassportIncludesNewCountry(t *testing.T) {
 	}
 }
 
-// Without the key history (the nil argument), WithoutStolenKeys cannot distinguish retired keys from stolen ones. It then drops
+// Without the key history (the nil argument), KeysExcludingStolen cannot distinguish retired keys from stolen ones. It then drops
 // every retired key, and all keys of an undone version.
-func TestRetiredKeysAreDroppedWithoutKeyHistory(t *testing.T) {
+func TestRetiredKeysAreOmittedIfKeyHistoryIsUnavailable(t *testing.T) {
 	t.Parallel()
 	keys := []registry.Key{{ID: "old", Retired: new(int64)}, {ID: "new"}}
-	if got := WithoutStolenKeys(&view.Record{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
+	if got := KeysExcludingStolen(&view.Record{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
 		t.Errorf("got %+v, want only the key in use", got)
 	}
-	if got := WithoutStolenKeys(&view.Record{Keys: keys, Undone: true}, nil); len(got) != 0 {
+	if got := KeysExcludingStolen(&view.Record{Keys: keys, Undone: true}, nil); len(got) != 0 {
 		t.Errorf("got %+v, want no key in an undone version", got)
 	}
 }

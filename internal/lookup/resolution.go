@@ -35,7 +35,7 @@ var valueVaryAccept = []string{"Accept"}
 // resolveHandlers serve the lookups that nodes and resolvers share: DID Resolution, records, JWK Sets and batches.
 type resolveHandlers struct {
 	*Resources
-	records Source
+	records RecordSource
 	cache   *cache // nil: nothing is cached
 }
 
@@ -92,7 +92,7 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 		labelAsJSON(ResponseOf(c))
 	}
 	if req.fresh.MinIndex.Number() > 0 { // describeRequest does not see a min_index that is in the body
-		requestlog.ExpectSlow(ResponseOf(c).ResponseWriter)
+		requestlog.SuppressSlowRequestLog(ResponseOf(c).ResponseWriter)
 	}
 
 	err := s.answer(c, req)
@@ -204,8 +204,8 @@ func newRenderedDocument(contentType []string, body []byte, v *view.Record, now 
 	return a
 }
 
-// ResolutionResult returns the result of DID Resolution for v, as a server would send it at the given time.
-func ResolutionResult(v *view.Record, now registry.Millis) []byte {
+// RenderResolutionResult returns the result of DID Resolution for v, as a server would send it at the given time.
+func RenderResolutionResult(v *view.Record, now registry.Millis) []byte {
 	if v.Status != registry.Active {
 		return deactivated(new(resolution), v, now).body
 	}

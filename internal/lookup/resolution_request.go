@@ -22,8 +22,8 @@ type resolution struct {
 	versionID   registry.OpID
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
-	fresh       Freshness        // the options consistency and min_index
-	hint        registry.Country // the country that a resolver should ask first
+	fresh       RequiredFreshness // the options consistency and min_index
+	hint        registry.Country  // the country that a resolver should ask first
 
 	// These fields are set only for a DID URL, not for a bare DID.
 	path        string
@@ -186,10 +186,10 @@ func addParameters(options url.Values, query string) error {
 		name, value, _ := strings.Cut(part, "=")
 		name, err := url.PathUnescape(name)
 		if err != nil {
-			return Invalid("query: %.80v", err)
+			return InvalidRequestf("query: %.80v", err)
 		}
 		if value, err = url.PathUnescape(value); err != nil {
-			return Invalid("query: %.80v", err)
+			return InvalidRequestf("query: %.80v", err)
 		}
 		options.Add(name, value)
 	}
@@ -207,7 +207,7 @@ func addMembers(options url.Values, body []byte) (err error) {
 	}
 	var members map[string]jsontext.Value
 	if err := jws.DecodeJSON(body, &members); err != nil {
-		return Invalid("options: %v", err)
+		return InvalidRequestf("options: %v", err)
 	}
 
 	for name, raw := range members {
@@ -220,10 +220,10 @@ func addMembers(options url.Values, body []byte) (err error) {
 
 		isBoolean := slices.Contains(booleans, name)
 		if isBoolean && kind != 't' && kind != 'f' {
-			err = Invalid("option %.40q: expected true or false, without quotes", name)
+			err = InvalidRequestf("option %.40q: expected true or false, without quotes", name)
 		}
 		if !isBoolean && kind != '"' {
-			err = Invalid("option %.40q: expected a string", name)
+			err = InvalidRequestf("option %.40q: expected a string", name)
 		}
 	}
 	return err

@@ -41,8 +41,8 @@ var buffers = sync.Pool{New: func() any {
 	return &b
 }}
 
-// TakeBuffer returns an empty buffer from the pool.
-func TakeBuffer() *[]byte { return buffers.Get().(*[]byte) }
+// GetBuffer returns an empty buffer from the pool.
+func GetBuffer() *[]byte { return buffers.Get().(*[]byte) }
 
 // PutBuffer returns a buffer to the pool, unless it has grown large.
 func PutBuffer(b *[]byte) {
@@ -124,7 +124,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	s.Limits.Charge(from, len(ids)/wire.ResolveCost) // a long batch counts as several requests in the rate limit
+	s.Limits.ChargeExtraRequests(from, len(ids)/wire.ResolveCost) // a long batch counts as several requests in the rate limit
 	s.metrics.ids.Add(float64(len(ids)))
 
 	w := s.NewCompressedStream(c)
@@ -152,7 +152,7 @@ func ParseIdentifiers(body []byte) ([]string, error) {
 	if !ok {
 		ids = nil
 		if err := jws.DecodeJSON(body, &ids); err != nil {
-			return nil, Invalid("request body: %v: expected an array of identifiers", err)
+			return nil, InvalidRequestf("request body: %v: expected an array of identifiers", err)
 		}
 	}
 	if len(ids) > wire.MaxResolve {
@@ -212,7 +212,7 @@ func (b *Batch) RenderInChunks() error {
 		defer close(order)
 		for len(ids) > 0 {
 			n := min(chunkSize, len(ids))
-			next := &chunk{ids: ids[:n], out: TakeBuffer(), done: make(chan struct{})}
+			next := &chunk{ids: ids[:n], out: GetBuffer(), done: make(chan struct{})}
 			ids = ids[n:]
 			select {
 			case <-credits:
@@ -281,7 +281,7 @@ func (b *Batch) renderChunk(part *chunk) {
 	s := b.handlers
 	s.WorkerTokens <- struct{}{} // shared by all batches, to leave CPU time for other requests
 	defer func() { <-s.WorkerTokens }()
-	defer s.Throttle.PauseAfter(time.Now())
+	defer s.Throttle.PauseIfOverloaded(time.Now())
 	var source Viewer = s.records // convert the interface once, not per line
 	for len(part.ids) > 0 && len(*part.out) < ChunkBytes {
 		*part.out = b.AppendLine(*part.out, part.ids[0], source)
@@ -333,7 +333,7 @@ func (b *Batch) AppendLine(dst []byte, did string, source Viewer) (out []byte) {
 
 // appendRefused writes the error line for an identifier whose lookup failed with err.
 func (b *Batch) appendRefused(dst []byte, did string, err error) []byte {
-	problem := b.handlers.BatchLineProblem(b.requestID, err)
+	problem := b.handlers.ProblemForBatchLine(b.requestID, err)
 	if len(did) > maxEcho {
 		did = did[:maxEcho]
 	}

@@ -35,8 +35,8 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 		metrics:        newMetrics(config.Metrics),
 		Closed:         make(chan struct{}),
 		WorkerTokens:   make(chan struct{}, 8*UsableProcessors()),
-		PageTokens:     NewLongWorkSemaphore(),
-		CompressTokens: NewLongWorkSemaphore(),
+		PageTokens:     NewHeavyWorkSemaphore(),
+		CompressTokens: NewHeavyWorkSemaphore(),
 	}
 	shared.Limits = newLimits(config, shared.metrics)
 	shared.Throttle.closed = shared.Closed
@@ -59,8 +59,8 @@ func (s *Resources) RegisterBudgetGauge(budget string, value func() float64) {
 	s.metrics.inUse(budget, value)
 }
 
-// NewLongWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
-func NewLongWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
+// NewHeavyWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
+func NewHeavyWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
 
 // UsableProcessors returns how many goroutines can run in parallel. GOMAXPROCS may be set higher than the number of cores, so
 // that disk waits overlap.

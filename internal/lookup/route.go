@@ -69,13 +69,13 @@ func ResponseOf(c *echo.Context) *echo.Response { return c.Response().(*echo.Res
 func describeRequest(c *echo.Context, rt *Route) {
 	w := ResponseOf(c).ResponseWriter
 	requestlog.SetRoute(w, rt.name)
-	if c.Request().Header[httpheader.RequestID] != nil {
+	if c.Request().Header[httpheader.RequestIDHeader] != nil {
 		requestlog.ID(w) // if the client sent an invalid request ID, the response gets a new one
 	}
 
 	query := c.Request().URL.RawQuery
 	if strings.Contains(query, wire.ParamSealed+"=true") || strings.Contains(query, wire.ParamMinIndex+"=") {
-		requestlog.ExpectSlow(w)
+		requestlog.SuppressSlowRequestLog(w)
 	}
 }
 
@@ -193,5 +193,5 @@ func notFound(c *echo.Context) error {
 	if path := c.Request().URL.Path; path == "/health" || path == "/healthz" {
 		detail += "; the health check is " + wire.PathReady
 	}
-	return RouteNotServed(detail)
+	return NewRouteNotFoundError(detail)
 }

@@ -48,7 +48,7 @@ type Options struct {
 }
 
 // NewServer returns a server with the routes that nodes and resolvers share. It opens no files and no ports.
-func NewServer(resources *Resources, from Source, options Options) (*Server, error) {
+func NewServer(resources *Resources, from RecordSource, options Options) (*Server, error) {
 	cache, err := newCache(resources.config.CacheBytes, options.CacheIdleTime)
 	if err != nil {
 		return nil, err

@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Source supplies records to the read handlers. A node's Source reads the local replica. A resolver's Source fetches and verifies
+// RecordSource supplies records to the read handlers. A node's Source reads the local replica. A resolver's Source fetches and verifies
 // the records.
-type Source interface {
+type RecordSource interface {
 	Viewer
 
 	// ReadBarrier waits until the source is fresh enough, and returns the freshness headers.
-	ReadBarrier(context.Context, Freshness) (AsOf, error)
+	ReadBarrier(context.Context, RequiredFreshness) (AsOf, error)
 
 	// TryBarrier is a non-blocking ReadBarrier with the default freshness. It returns false if the read would have to wait.
 	TryBarrier() (AsOf, bool)
@@ -27,7 +27,7 @@ type Source interface {
 	Now() registry.Millis
 
 	// Current reports whether a cached response is still valid, given the Stamp and Proof of the view that it was rendered from.
-	Current(*view.Stamp, *view.Proof) bool
+	Current(*view.ChangeStamp, *view.Proof) bool
 
 	// BatchHandler returns the handler for a batch with these query parameters. The error's kind is Invalid.
 	BatchHandler(url.Values) (BatchHandler, error)

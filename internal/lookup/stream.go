@@ -11,10 +11,10 @@ import (
 // ErrClientGone means that the client has disconnected, or has stopped reading.
 var ErrClientGone = errors.New("the client disconnected")
 
-// MinReadRate is the lowest average rate, in bytes per second, at which a client may read a long response. The limit exists
+// MinClientBytesPerSecond is the lowest average rate, in bytes per second, at which a client may read a long response. The limit exists
 // because the response stays in memory until it is read. The client gets one extra write timeout of slack, and compression time
 // is not counted.
-const MinReadRate = 16 << 10
+const MinClientBytesPerSecond = 16 << 10
 
 // Stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
 type Stream struct {
@@ -78,7 +78,7 @@ func (s *Stream) Write(b []byte) error {
 		s.begin = nil
 	}
 
-	timeLeft := s.timeout + time.Duration(len(b))*time.Second/MinReadRate
+	timeLeft := s.timeout + time.Duration(len(b))*time.Second/MinClientBytesPerSecond
 	for len(b) > 0 {
 		part := b[:min(piece, len(b))]
 		b = b[len(part):]

@@ -46,9 +46,9 @@ func (s *Throttle) watch() {
 	}
 }
 
-// PauseAfter pauses after a step of work, given the step's start time. If the CPU is not overloaded, it only calls
+// PauseIfOverloaded pauses after a step of work, given the step's start time. If the CPU is not overloaded, it only calls
 // runtime.Gosched.
-func (s *Throttle) PauseAfter(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
+func (s *Throttle) PauseIfOverloaded(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
 
 // pause sleeps for delay, or until the server is closed.
 func (s *Throttle) pause(delay time.Duration) {

@@ -43,8 +43,8 @@ func killLimit() (int64, error) {
 // the runtime's memory: the program's code, socket buffers, and file pages that are being read or written.
 const reserve = 96 << 20
 
-// RuntimeLimit returns the runtime's share of a cgroup's limit: between three quarters and nine tenths.
-func RuntimeLimit(cgroupLimit int64) int64 {
+// GoMemoryLimitFor returns the runtime's share of a cgroup's limit: between three quarters and nine tenths.
+func GoMemoryLimitFor(cgroupLimit int64) int64 {
 	reserved := min(reserve, cgroupLimit/4)
 	reserved = max(reserved, cgroupLimit/10)
 	return cgroupLimit - reserved
@@ -54,6 +54,6 @@ func RuntimeLimit(cgroupLimit int64) int64 {
 func CgroupLimitFor(runtimeLimit int64) int64 {
 	const step = 64 << 20
 	enough := int(2*runtimeLimit/step) + 1
-	steps := sort.Search(enough, func(n int) bool { return RuntimeLimit(int64(n)*step) >= runtimeLimit })
+	steps := sort.Search(enough, func(n int) bool { return GoMemoryLimitFor(int64(n)*step) >= runtimeLimit })
 	return int64(steps) * step
 }

@@ -20,5 +20,5 @@ func pageCacheLimit(cgroupLimit int64, meminfo string) int64 {
 	_, _ = fmt.Sscan(value, &availableKiB) // stays 0 if MemAvailable is missing
 
 	// The heap is still small, so the page cache can use the runtime's share.
-	return lower(RuntimeLimit(cgroupLimit), availableKiB<<10)
+	return lower(GoMemoryLimitFor(cgroupLimit), availableKiB<<10)
 }

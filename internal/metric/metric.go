@@ -8,13 +8,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Func is a prometheus.Collector that is called for each scrape.
-type Func func(Scrape)
+// CollectorFunc is a prometheus.Collector that is called for each scrape.
+type CollectorFunc func(Scrape)
 
 // Describe sends no descriptors, because collecting them would call f while the server is still starting.
-func (f Func) Describe(chan<- *prometheus.Desc) {}
+func (f CollectorFunc) Describe(chan<- *prometheus.Desc) {}
 
-func (f Func) Collect(to chan<- prometheus.Metric) { f(Scrape{to}) }
+func (f CollectorFunc) Collect(to chan<- prometheus.Metric) { f(Scrape{to}) }
 
 // Scrape collects the samples of one scrape. Labels are passed as alternating names and values.
 type Scrape struct{ to chan<- prometheus.Metric }
@@ -40,8 +40,8 @@ func describe(name, help string, pairs []string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, nil, labels)
 }
 
-// OneIf converts a boolean to a gauge value: 1 if b is true, and otherwise 0.
-func OneIf(b bool) float64 {
+// BoolToFloat converts a boolean to a gauge value: 1 if b is true, and otherwise 0.
+func BoolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}

@@ -8,14 +8,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-func TestFuncRunsOnScrapeButNotOnRegistration(t *testing.T) {
+func TestCollectorFunctionRunsOnlyDuringScrape(t *testing.T) {
 	var scrapes uint64
 	all := prometheus.NewRegistry()
-	all.MustRegister(Func(func(s Scrape) {
+	all.MustRegister(CollectorFunc(func(s Scrape) {
 		scrapes++
 		s.Counter("scrapes_total", "Scrapes.", scrapes)
-		s.Gauge("up", "Up.", OneIf(true), "name", "a", "level", "warn")
-		s.Gauge("up", "Up.", OneIf(false), "name", "b", "level", "warn")
+		s.Gauge("up", "Up.", BoolToFloat(true), "name", "a", "level", "warn")
+		s.Gauge("up", "Up.", BoolToFloat(false), "name", "b", "level", "warn")
 	}))
 
 	got := httptest.NewRecorder()

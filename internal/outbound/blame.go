@@ -26,16 +26,16 @@ var errTunnel = cause.ProxyNoTunnel.Errorf("the proxy has not opened a tunnel")
 // ErrProxyTimeout is the error for a proxy that neither opens nor refuses a tunnel.
 var ErrProxyTimeout = fmt.Errorf("%w in time", errTunnel)
 
-// The errors that DNSOrProxyFailure returns.
+// The errors that ClassifyDNSOrProxyError returns.
 var (
 	errBlameTunnel = cause.ProxyFailed.Errorf("the connection through the proxy has failed")
 	errBlameProxy  = cause.ProxyFailed.Errorf("the proxy has failed")
 	errBlameDNS    = errors.New("DNS has failed")
 )
 
-// DNSOrProxyFailure returns a short error, such as "DNS has failed", if err shows that DNS or the proxy kept a request from
+// ClassifyDNSOrProxyError returns a short error, such as "DNS has failed", if err shows that DNS or the proxy kept a request from
 // reaching its server. Otherwise it returns nil.
-func DNSOrProxyFailure(err error) error {
+func ClassifyDNSOrProxyError(err error) error {
 	if errors.Is(err, errTunnel) {
 		return errBlameTunnel
 	}
@@ -74,7 +74,7 @@ func SetTimeoutCause(ctx context.Context, onTimeout error) (done func()) {
 // explain wraps a timeout error to say whether the request was waiting for DNS or for the proxy. It returns other errors
 // unchanged.
 func (t *trip) explain(r *http.Request, err error) error {
-	if !timedOut(r) || t.connected.Load() != nil || DNSOrProxyFailure(err) != nil {
+	if !timedOut(r) || t.connected.Load() != nil || ClassifyDNSOrProxyError(err) != nil {
 		return err
 	}
 	if awaited := t.awaiting.Load(); awaited != nil {

@@ -28,8 +28,10 @@ func RedactURL(address string) string {
 
 var credentials = regexp.MustCompile(`(https?://)[^/\s",]*@`)
 
-// Redact masks the credentials in all http and https URLs in a text.
-func Redact(text string) string { return credentials.ReplaceAllString(text, "${1}"+credentialMask) }
+// RedactURLsInText masks the credentials in all http and https URLs in a text.
+func RedactURLsInText(text string) string {
+	return credentials.ReplaceAllString(text, "${1}"+credentialMask)
+}
 
 // StripCredentials is like Redact, but removes the credentials instead of masking them. The URLs stay usable for programs that
 // need no credentials.

@@ -30,8 +30,8 @@ var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addr
 	return addresses, err
 }
 
-// Resolve calls Lookup with a timeout, and reports a failure as a dial error.
-func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+// LookupWithTimeout calls Lookup with a timeout, and reports a failure as a dial error.
+func LookupWithTimeout(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 	done := SetTimeoutCause(ctx, dialError(&net.DNSError{Name: host, Err: "no response in time", IsTimeout: true}))
 	defer done()
@@ -45,16 +45,16 @@ func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string,
 	return addresses, nil
 }
 
-// DialContextFor returns a function for http.Transport.DialContext that connects with d, racing the host's addresses. The
+// NewDialContextFunc returns a function for http.Transport.DialContext that connects with d, racing the host's addresses. The
 // dialer's timeout starts after the DNS lookup.
-func DialContextFor(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+func NewDialContextFunc(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, port, err := net.SplitHostPort(address)
 		if err != nil || isOneMachine(host) {
 			return Dial(d, ctx, network, address)
 		}
 
-		addresses, err := Resolve(ctx, d.Resolver, host, port)
+		addresses, err := LookupWithTimeout(ctx, d.Resolver, host, port)
 		if err != nil {
 			return nil, err
 		}

@@ -27,16 +27,16 @@ const (
 	maxFailedAddresses = 8
 )
 
-// Failover returns a transport that moves away from a failing address. A plain http.Transport keeps its connections after a 503,
+// WrapWithFailover returns a transport that moves away from a failing address. A plain http.Transport keeps its connections after a 503,
 // so it would never try a host's other addresses, or notice a DNS change.
 //
 // After a 502, 503 or 504, a request without a response, or a call to ReportWrongServer, later requests to that host use a new
 // connection pool. If the host is an IP address there is no other machine to try, so only a missing response replaces the pool: a
 // NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t must dial with
-// DialContextFor or DialAny.
+// NewDialContextFunc or DialAny.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
-func Failover(t *http.Transport) http.RoundTripper {
+func WrapWithFailover(t *http.Transport) http.RoundTripper {
 	return &failover{shared: &pool{transport: newSpreader(t)}, proxy: t.Proxy, pools: map[string]*pool{}, spares: map[string]*pool{}}
 }
 
@@ -110,15 +110,15 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, t.explain(r, err)
 	}
 
-	if original != nil && IsAPISuccess(answer) && original.poolIsSilent() {
+	if original != nil && IsSuccessfulAPIResponse(answer) && original.poolIsSilent() {
 		f.install(t.host, original.pool, t.pool)
 	}
 	return answer, nil
 }
 
-// IsAPISuccess reports whether a response looks like a successful API response. An HTML page does not, because it must have come
+// IsSuccessfulAPIResponse reports whether a response looks like a successful API response. An HTML page does not, because it must have come
 // from some other server.
-func IsAPISuccess(answer *http.Response) bool {
+func IsSuccessfulAPIResponse(answer *http.Response) bool {
 	isPage := strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html")
 	return answer.StatusCode < http.StatusMultipleChoices && !isPage
 }

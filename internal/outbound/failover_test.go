@@ -108,7 +108,7 @@ func TestFailoverMovesToNextAddressAfter503(t *testing.T) {
 	for _, http2 := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, http2)
-			c := &http.Client{Transport: Failover(withoutProxy(config))}
+			c := &http.Client{Transport: WrapWithFailover(withoutProxy(config))}
 			defer c.CloseIdleConnections()
 			stream, err := c.Get("https://example.com/stream")
 			if err != nil {
@@ -145,7 +145,7 @@ func TestFailoverSkipsUnresponsiveAddresses(t *testing.T) {
 		all, config := startReplicas(t, false)
 		transport := withoutProxy(config)
 		transport.DisableKeepAlives = true
-		c := &http.Client{Transport: Failover(transport), Timeout: 2 * time.Second}
+		c := &http.Client{Transport: WrapWithFailover(transport), Timeout: 2 * time.Second}
 
 		all[0].off.Store(true)
 		all[1].off.Store(true)
@@ -192,14 +192,14 @@ func TestFailoverRespectsDialerAddressFilter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)
 		transport := withoutProxy(config)
-		transport.DialContext = DialContextFor(&net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
+		transport.DialContext = NewDialContextFunc(&net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 			if address != all[0].Listener.Addr().String() {
 				return errors.New("private")
 			}
 			return nil
 		}})
 
-		c := &http.Client{Transport: Failover(transport)}
+		c := &http.Client{Transport: WrapWithFailover(transport)}
 		defer c.CloseIdleConnections()
 
 		all[0].unready.Store(true)
@@ -207,7 +207,7 @@ func TestFailoverRespectsDialerAddressFilter(t *testing.T) {
 	})
 }
 
-func TestReloadingUsesChangedRootCAs(t *testing.T) {
+func TestTransportReloadsChangedRootCAs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, trusting := startReplicas(t, true)
 		config := trusting

@@ -26,8 +26,8 @@ func TestHedgingReplacesOnlyStalledConnectionPool(t *testing.T) {
 	for _, othersSucceed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, true)
-			transport := Failover(withoutProxy(config))
-			defer CloseIdle(transport)
+			transport := WrapWithFailover(withoutProxy(config))
+			defer CloseIdleConnections(transport)
 			_, first := reachedBy(t.Context(), transport)
 
 			ctx, cancel := context.WithCancel(WithHedging(t.Context()))
@@ -56,11 +56,11 @@ func TestHedgingReplacesOnlyStalledConnectionPool(t *testing.T) {
 	}
 }
 
-func TestReportWrongServerSwitchesToAnotherAddress(t *testing.T) {
+func TestTransportSwitchesAddressAfterWrongServerIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, config := startReplicas(t, true)
-		transport := Failover(withoutProxy(config))
-		defer CloseIdle(transport)
+		transport := WrapWithFailover(withoutProxy(config))
+		defer CloseIdleConnections(transport)
 
 		response, first := reachedBy(t.Context(), transport)
 		ReportWrongServer(response)
@@ -83,7 +83,7 @@ func TestSlowDNSDoesNotUseUpDialTimeout(t *testing.T) {
 			return quick(ctx, r, host, port)
 		}
 
-		conn, err := DialContextFor(&net.Dialer{Timeout: 5 * time.Second})(t.Context(), "tcp", "example.com:443")
+		conn, err := NewDialContextFunc(&net.Dialer{Timeout: 5 * time.Second})(t.Context(), "tcp", "example.com:443")
 		if err != nil {
 			t.Fatal(err)
 		}

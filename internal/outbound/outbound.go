@@ -30,7 +30,7 @@ func New(config *tls.Config) *http.Transport {
 		config = new(tls.Config)
 	}
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, OnProxyConnectResponse: CheckProxyResponse, DialContext: DialContextFor(NewDialer()),
+		Proxy: http.ProxyFromEnvironment, OnProxyConnectResponse: CheckProxyResponse, DialContext: NewDialContextFunc(NewDialer()),
 		TLSClientConfig: config.Clone(), TLSHandshakeTimeout: connectTimeout,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 		MaxIdleConns: 1024, MaxIdleConnsPerHost: 128, IdleConnTimeout: time.Minute,
@@ -38,8 +38,8 @@ func New(config *tls.Config) *http.Transport {
 	}
 }
 
-// NewFailover returns Failover(New(config)), for callers that do not customise the transport.
-func NewFailover(config *tls.Config) http.RoundTripper { return Failover(New(config)) }
+// NewFailoverTransport returns Failover(New(config)), for callers that do not customise the transport.
+func NewFailoverTransport(config *tls.Config) http.RoundTripper { return WrapWithFailover(New(config)) }
 
 // NewDialer returns the dialer that New uses. Its TCP keep-alive probes detect dead peers on HTTP/1.1, which has no ping.
 func NewDialer() *net.Dialer {

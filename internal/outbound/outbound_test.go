@@ -94,7 +94,7 @@ func TestURLCredentialsAreRedacted(t *testing.T) {
 	}
 
 	const want = `http://a:1,https://xxxxx@b/@c of "ops@d"`
-	if got := Redact(`http://a:1,https://anna:s3@cr3t@b/@c of "ops@d"`); got != want {
+	if got := RedactURLsInText(`http://a:1,https://anna:s3@cr3t@b/@c of "ops@d"`); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

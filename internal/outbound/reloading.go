@@ -31,13 +31,13 @@ func (t *reloading) RoundTrip(r *http.Request) (*http.Response, error) {
 	old := t.current.Load()
 	if config := t.config(); config != old.config {
 		t.current.CompareAndSwap(old, &configured{t.build(config), config})
-		CloseIdle(old.transport)
+		CloseIdleConnections(old.transport)
 	}
 	return t.current.Load().transport.RoundTrip(r)
 }
 
 // CloseIdleConnections lets http.Client.CloseIdleConnections reach the current transport.
-func (t *reloading) CloseIdleConnections() { CloseIdle(t.current.Load().transport) }
+func (t *reloading) CloseIdleConnections() { CloseIdleConnections(t.current.Load().transport) }
 
-// CloseIdle closes the idle connections of a transport, if it has any.
-func CloseIdle(t http.RoundTripper) { (&http.Client{Transport: t}).CloseIdleConnections() }
+// CloseIdleConnections closes the idle connections of a transport, if it has any.
+func CloseIdleConnections(t http.RoundTripper) { (&http.Client{Transport: t}).CloseIdleConnections() }

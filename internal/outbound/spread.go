@@ -40,8 +40,8 @@ const (
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
 )
 
-// BulkRequest describes a request with a large response. Small requests avoid its connection, so that they do not queue behind it.
-type BulkRequest struct {
+// LargeResponseHint describes a request with a large response. Small requests avoid its connection, so that they do not queue behind it.
+type LargeResponseHint struct {
 	Weight int // the response's size, as a multiple of an ordinary response
 
 	// Spread gives the request its own connection. If Spread is false, the request uses the host's first connection, because on a
@@ -51,17 +51,17 @@ type BulkRequest struct {
 
 type bulkKey struct{}
 
-// WithBulkRequest returns the context for a bulk request.
-func WithBulkRequest(ctx context.Context, b BulkRequest) context.Context {
+// WithLargeResponseHint returns the context for a bulk request.
+func WithLargeResponseHint(ctx context.Context, b LargeResponseHint) context.Context {
 	return context.WithValue(ctx, bulkKey{}, b)
 }
 
-// bulkOf returns the BulkRequest in a request's context. An ordinary request has weight 1.
-func bulkOf(r *http.Request) BulkRequest {
-	if b, ok := r.Context().Value(bulkKey{}).(BulkRequest); ok {
+// bulkOf returns the LargeResponseHint in a request's context. An ordinary request has weight 1.
+func bulkOf(r *http.Request) LargeResponseHint {
+	if b, ok := r.Context().Value(bulkKey{}).(LargeResponseHint); ok {
 		return b
 	}
-	return BulkRequest{Weight: 1, Spread: true}
+	return LargeResponseHint{Weight: 1, Spread: true}
 }
 
 // spreader is a transport that sends each request over the least loaded lane.
@@ -108,7 +108,7 @@ func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	s.mu.Lock()
 	chosen.connecting = false
-	if err == nil && IsAPISuccess(answer) {
+	if err == nil && IsSuccessfulAPIResponse(answer) {
 		host.lastSuccess = now
 	}
 	if oneLane {
@@ -125,7 +125,7 @@ func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // acquire chooses a lane, and adds a request to its load.
-func (s *spreader) acquire(to *url.URL, bulk BulkRequest, now time.Time) (*http.Transport, *hostLoad, *lane) {
+func (s *spreader) acquire(to *url.URL, bulk LargeResponseHint, now time.Time) (*http.Transport, *hostLoad, *lane) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -174,7 +174,7 @@ func (h *hostLoad) add(to *lane, weight int, now time.Time) {
 }
 
 // choose returns the lane number for a new request. Among equally loaded lanes it picks the lowest, so that higher lanes go idle.
-func (h *hostLoad) choose(bulk BulkRequest, now time.Time) int {
+func (h *hostLoad) choose(bulk LargeResponseHint, now time.Time) int {
 	second := 1
 	if bulk.Weight > 1 {
 		second += smallLanes

@@ -59,7 +59,7 @@ func startRemoteHost(t *testing.T, delay time.Duration) *remoteHost {
 	config.RootCAs.AddCert(h.Certificate())
 	transport := withoutProxy(config)
 	transport.DialContext = memnet.Dial
-	h.client = &http.Client{Transport: Failover(transport)}
+	h.client = &http.Client{Transport: WrapWithFailover(transport)}
 	t.Cleanup(h.client.CloseIdleConnections)
 	return h
 }
@@ -137,11 +137,11 @@ func TestNearbyHostGetsOneConnection(t *testing.T) {
 	})
 }
 
-func TestSmallRequestAvoidsBulkRequestConnection(t *testing.T) {
+func TestSmallRequestDoesNotShareConnectionWithBulkRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		large := make(chan string)
-		go func() { large <- h.get(WithBulkRequest(t.Context(), BulkRequest{Weight: 64}), "/") }()
+		go func() { large <- h.get(WithLargeResponseHint(t.Context(), LargeResponseHint{Weight: 64}), "/") }()
 		synctest.Wait()
 
 		if small := h.get(t.Context(), "/"); small == <-large {
@@ -158,7 +158,7 @@ func TestConnectionIsKeptOpenForSmallRequests(t *testing.T) {
 			var requests sync.WaitGroup
 			defer requests.Wait()
 			for range large {
-				requests.Go(func() { h.get(WithBulkRequest(t.Context(), BulkRequest{Weight: 64, Spread: true}), "/") })
+				requests.Go(func() { h.get(WithLargeResponseHint(t.Context(), LargeResponseHint{Weight: 64, Spread: true}), "/") })
 				synctest.Wait()
 			}
 			return h.get(t.Context(), "/")

@@ -23,7 +23,7 @@ func (d *Draft) inheritAccess(path string) {
 	}
 
 	mode := old.Mode().Perm()
-	if !fileowner.TryCopy(d.file, old) || copyACL(d.file, path) != nil {
+	if !fileowner.TryCopyOwnership(d.file, old) || copyACL(d.file, path) != nil {
 		mode &^= 0o070
 	}
 	_ = d.file.Chmod(mode) // some file systems have no modes

@@ -60,10 +60,10 @@ func stampOf(path string) (stamp, error) {
 	return now, nil
 }
 
-// LoadPair reads a certificate and its key from PEM files. It rejects a world-accessible key file. Its error names the file, and
+// LoadKeyPair reads a certificate and its key from PEM files. It rejects a world-accessible key file. Its error names the file, and
 // begins with "cert" or "key" so that the caller can prepend a setting's prefix. The error wraps ErrKeyMismatch if the key does
 // not match the certificate.
-func LoadPair(cert, key string) (tls.Certificate, error) {
+func LoadKeyPair(cert, key string) (tls.Certificate, error) {
 	certPEM, err := Read(cert)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("cert: %w", err)

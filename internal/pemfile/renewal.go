@@ -14,13 +14,13 @@ const (
 	renewalPoll    = 100 * time.Millisecond
 )
 
-// AwaitRenewal calls load, which reads the files, and waits for any certificate renewal in progress to finish. Servers use it at
+// RetryLoadDuringRenewal calls load, which reads the files, and waits for any certificate renewal in progress to finish. Servers use it at
 // startup, when they have no previous certificate to fall back on.
 //
-// A renewal replaces the files one at a time, and "cp" truncates each file before writing it. So AwaitRenewal retries load for a
+// A renewal replaces the files one at a time, and "cp" truncates each file before writing it. So RetryLoadDuringRenewal retries load for a
 // few seconds while the pair is mismatched or a file is empty, and then returns the last error. It returns any other error at
 // once.
-func AwaitRenewal(load func() error, files ...string) error {
+func RetryLoadDuringRenewal(load func() error, files ...string) error {
 	halfRenewed := func(err error) (bool, time.Duration) {
 		return (errors.Is(err, ErrKeyMismatch) || errors.Is(err, errEmpty)) && canReadAgain(files), 0
 	}

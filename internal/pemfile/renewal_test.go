@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestAwaitRenewalWaitsOnlyForHalfRenewedFiles(t *testing.T) {
+func TestWaitForCertificateRenewalInProgress(t *testing.T) {
 	t.Parallel()
 	regular := filepath.Join(t.TempDir(), "cert.pem")
 	if err := os.WriteFile(regular, nil, 0o600); err != nil {
@@ -31,7 +31,7 @@ func TestAwaitRenewalWaitsOnlyForHalfRenewedFiles(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
-			err := AwaitRenewal(func() error { return tt.loadErr }, tt.file)
+			err := RetryLoadDuringRenewal(func() error { return tt.loadErr }, tt.file)
 			waited := time.Since(start)
 
 			if !errors.Is(err, tt.loadErr) || waited != tt.wantWait {

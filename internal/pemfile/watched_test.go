@@ -12,7 +12,7 @@ import (
 
 // A watched file is parsed again when it changes. If parsing fails, the WatchedFile keeps the last value and warns. The warning
 // must reveal neither the file's name nor its content, so the test uses "secret" for both.
-func TestWatchedKeepsTheLastGoodValue(t *testing.T) {
+func TestWatchedFileKeepsLastGoodValue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "secret")
 		save := func(text string) {

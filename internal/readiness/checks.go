@@ -52,8 +52,8 @@ func (l Level) CheckFromMessages(name string, texts ...string) Check {
 	return c
 }
 
-// ProblemIf returns a check of this level. If the condition is true, the check's problem is text. Otherwise the check passes.
-func (l Level) ProblemIf(name string, wrong bool, text string) Check {
+// CheckWithProblemIf returns a check of this level. If the condition is true, the check's problem is text. Otherwise the check passes.
+func (l Level) CheckWithProblemIf(name string, wrong bool, text string) Check {
 	if !wrong {
 		return l.Check(name)
 	}
@@ -74,14 +74,14 @@ type List []Check
 func (l List) Err() error {
 	for _, c := range l {
 		if c.Level == Fail && len(c.Problems) > 0 {
-			return Join(c.Problems)
+			return JoinProblems(c.Problems)
 		}
 	}
 	return nil
 }
 
-// Join combines problems into one error with a single-line message. It returns nil if there are none.
-func Join(problems []error) (all error) {
+// JoinProblems combines problems into one error with a single-line message. It returns nil if there are none.
+func JoinProblems(problems []error) (all error) {
 	for i, err := range problems {
 		if i > 0 {
 			err = fmt.Errorf("%w; and %w", all, err)
@@ -114,19 +114,19 @@ func (l List) Warnings() (texts []string) {
 }
 
 // Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge. The first parameter is that gauge's name.
-func Metrics(ready string, checks func() List) metric.Func {
+func Metrics(ready string, checks func() List) metric.CollectorFunc {
 	return func(s metric.Scrape) {
 		list := checks()
 		warns := false
 		for _, c := range list {
 			found := len(c.Problems) > 0
-			s.Gauge("dcann_check", "1 if the check with this name finds a problem.", metric.OneIf(found),
+			s.Gauge("dcann_check", "1 if the check with this name finds a problem.", metric.BoolToFloat(found),
 				"name", c.Name, "level", string(c.Level))
 			if found && c.Level == Warn && !c.OwnAlert {
 				warns = true
 			}
 		}
-		s.Gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.", metric.OneIf(warns))
-		s.Gauge(ready, "1 if /readyz says that this server may be sent requests.", metric.OneIf(list.Err() == nil))
+		s.Gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.", metric.BoolToFloat(warns))
+		s.Gauge(ready, "1 if /readyz says that this server may be sent requests.", metric.BoolToFloat(list.Err() == nil))
 	}
 }

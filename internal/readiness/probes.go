@@ -13,7 +13,7 @@ import (
 type Probes struct {
 	Checks     func() List
 	Audience   Audience
-	Server     Server
+	Server     ServerInfo
 	PathPrefix func() string // returns the endpoints' path prefix, with a trailing slash; nil means "/"
 	Metrics    http.Handler  // nil if this listener serves no metrics
 	Next       http.Handler

@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	healthy  = List{Fail.Check("store", nil), Warn.CheckFromMessages("disk", ""), Warn.ProblemIf("zone", false, "old")}
+	healthy  = List{Fail.Check("store", nil), Warn.CheckFromMessages("disk", ""), Warn.CheckWithProblemIf("zone", false, "old")}
 	degraded = List{Fail.Check("store"), Warn.CheckFromMessages("disk", "low", "slow").WithOwnAlert(), Note.CheckFromMessages("hint", "fine")}
-	failing  = List{Warn.ProblemIf("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
+	failing  = List{Warn.CheckWithProblemIf("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
 )
 
 func ask(h http.Handler, method, target string) string {
@@ -43,7 +43,7 @@ func TestReadyzDetailDependsOnAudience(t *testing.T) {
 			`{"name":"zone","level":"warn","text":"old"},{"name":"store","level":"fail","cause":"disk-full","text":"full"},` +
 			`{"name":"store","level":"fail","text":"slow"}],"role":"gate"}`},
 	} {
-		p := Probes{Checks: func() List { return test.checks }, Audience: test.to, Server: Server{Role: "gate"}}
+		p := Probes{Checks: func() List { return test.checks }, Audience: test.to, Server: ServerInfo{Role: "gate"}}
 		for _, method := range []string{http.MethodGet, http.MethodOptions} { // HAProxy checks with OPTIONS by default
 			if got := ask(p, method, "/readyz"); got != test.text {
 				t.Errorf("%s: got %q, want %q", method, got, test.text)
@@ -52,7 +52,7 @@ func TestReadyzDetailDependsOnAudience(t *testing.T) {
 				t.Errorf("%s /livez: got %q, want ok", method, got)
 			}
 		}
-		if got := ask(p, http.MethodGet, "/readyz?"+JSONQuery); test.json != "" && got != test.json {
+		if got := ask(p, http.MethodGet, "/readyz?"+JSONFormatQueryString); test.json != "" && got != test.json {
 			t.Errorf("got %s, want %s", got, test.json)
 		}
 	}

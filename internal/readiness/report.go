@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// JSONQuery is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many monitors that
+// JSONFormatQueryString is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many monitors that
 // match on the plain text accept JSON by default.
-const JSONQuery = "format=json"
+const JSONFormatQueryString = "format=json"
 
 // Audience describes who can reach a listener, and determines how much detail /readyz reveals there.
 type Audience int
@@ -30,7 +30,7 @@ type Report struct {
 	Problem  string    `json:"problem,omitzero"`   // why the server is not ready
 	Warnings []string  `json:"warnings,omitempty"` // set only if the server is ready
 	Checks   []Finding `json:"checks,omitempty"`
-	Server
+	ServerInfo
 }
 
 // Finding is one problem that a check has found.
@@ -41,8 +41,8 @@ type Finding struct {
 	Text  string      `json:"text"`
 }
 
-// Server describes the server that has responded.
-type Server struct {
+// ServerInfo describes the server that has responded.
+type ServerInfo struct {
 	Role    string `json:"role,omitzero"` // leader, follower, candidate or replica; for other servers, their kind
 	Version string `json:"version,omitzero"`
 
@@ -60,8 +60,8 @@ func (l List) Findings() (all []Finding) {
 	return all
 }
 
-// FindingText returns the text of the named check's first finding, or "".
-func FindingText(findings []Finding, check string) string {
+// FirstFindingText returns the text of the named check's first finding, or "".
+func FirstFindingText(findings []Finding, check string) string {
 	for _, f := range findings {
 		if f.Check == check {
 			return f.Text
@@ -71,8 +71,8 @@ func FindingText(findings []Finding, check string) string {
 }
 
 // Report returns the full /readyz report for a server with these checks.
-func (l List) Report(server Server) Report {
-	r := Report{Ready: l.Err() == nil, Checks: l.Findings(), Server: server}
+func (l List) Report(server ServerInfo) Report {
+	r := Report{Ready: l.Err() == nil, Checks: l.Findings(), ServerInfo: server}
 	if r.Ready {
 		r.Warnings = l.Warnings()
 	} else {

@@ -13,8 +13,8 @@ const (
 	linePeriod     = time.Minute
 )
 
-// LineLimit rate-limits one kind of log line. The zero value is ready to use. It is safe for concurrent use.
-type LineLimit struct {
+// LogRateLimiter rate-limits one kind of log line. The zero value is ready to use. It is safe for concurrent use.
+type LogRateLimiter struct {
 	mu        sync.Mutex
 	periodEnd time.Time
 	written   int // in this period
@@ -25,13 +25,13 @@ type LineLimit struct {
 
 // Log writes a line, unless this period's limit has been reached. If lines were dropped, it logs their number when the period
 // ends.
-func (l *LineLimit) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
+func (l *LogRateLimiter) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
 	if l.admit(log, level, message) {
 		log.Log(context.Background(), level, message, fields...)
 	}
 }
 
-func (l *LineLimit) admit(log *slog.Logger, level slog.Level, message string) bool {
+func (l *LogRateLimiter) admit(log *slog.Logger, level slog.Level, message string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -53,7 +53,7 @@ func (l *LineLimit) admit(log *slog.Logger, level slog.Level, message string) bo
 	return false
 }
 
-func (l *LineLimit) summarize(log *slog.Logger, message string) {
+func (l *LogRateLimiter) summarize(log *slog.Logger, message string) {
 	l.mu.Lock()
 	dropped := l.dropped
 	level := l.level

@@ -24,9 +24,9 @@ func SuppressFailureLog(w http.ResponseWriter) string {
 	return ID(w)
 }
 
-// LogUnanswered logs "request not answered" with the caller's fields. It shares the rate limit that Handler uses for that line.
-func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
-	limit := new(LineLimit)
+// LogUnansweredRequest logs "request not answered" with the caller's fields. It shares the rate limit that Handler uses for that line.
+func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
+	limit := new(LogRateLimiter)
 	if res := find(w); res != nil {
 		limit = &res.handler.unavailableLines
 	}
@@ -41,8 +41,8 @@ func SetPlannedOutageFunc(w http.ResponseWriter, isPlanned func() bool) {
 	}
 }
 
-// UnavailableLogLevel returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageFunc), otherwise WARN.
-func UnavailableLogLevel(w http.ResponseWriter) slog.Level {
+// LogLevelForOutage returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageFunc), otherwise WARN.
+func LogLevelForOutage(w http.ResponseWriter) slog.Level {
 	if res := find(w); res != nil && res.isPlanned != nil && res.isPlanned() {
 		return slog.LevelInfo
 	}
@@ -56,23 +56,23 @@ func SetRoute(w http.ResponseWriter, route string) {
 	}
 }
 
-// SetReason sets the failure reason to log. It must be a fixed string that identifies no passport or client.
-func SetReason(w http.ResponseWriter, reason string) {
+// SetFailureReason sets the failure reason to log. It must be a fixed string that identifies no passport or client.
+func SetFailureReason(w http.ResponseWriter, reason string) {
 	if res := find(w); res != nil {
 		res.reason = reason
 	}
 }
 
-// ExpectSlow exempts the request from being logged as slow. Use it for uploads, and for waits that the client requested.
-func ExpectSlow(w http.ResponseWriter) {
+// SuppressSlowRequestLog exempts the request from being logged as slow. Use it for uploads, and for waits that the client requested.
+func SuppressSlowRequestLog(w http.ResponseWriter) {
 	if res := find(w); res != nil {
 		res.slowExpected = true
 	}
 }
 
-// Skip excludes the request from logging. Use it if the request is expected to fail, or the caller logs every request with its
+// SkipLogging excludes the request from logging. Use it if the request is expected to fail, or the caller logs every request with its
 // duration.
-func Skip(w http.ResponseWriter) {
+func SkipLogging(w http.ResponseWriter) {
 	if res := find(w); res != nil {
 		res.skipped = true
 	}

@@ -30,8 +30,8 @@ type handler struct {
 	log     *slog.Logger
 	started time.Time // the time from which handler.now measures
 
-	slowLines        LineLimit
-	unavailableLines LineLimit
+	slowLines        LogRateLimiter
+	unavailableLines LogRateLimiter
 }
 
 // now returns the time since h.started. It reads only the monotonic clock, which costs half as much as time.Now.
@@ -65,7 +65,7 @@ func (h *handler) report(res *response, status int) {
 	case failed && status == http.StatusInternalServerError:
 		h.log.Error("request failed", res.fields(status, took)...)
 	case failed && !res.isProbe() && res.request.Context().Err() == nil:
-		h.unavailableLines.Log(h.log, UnavailableLogLevel(res), "request not answered", res.fields(status, took)...)
+		h.unavailableLines.Log(h.log, LogLevelForOutage(res), "request not answered", res.fields(status, took)...)
 	case took >= slowAfter && !res.slowExpected:
 		h.slowLines.Log(h.log, slog.LevelWarn, "slow request", res.fields(status, took)...)
 	}

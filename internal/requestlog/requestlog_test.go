@@ -37,12 +37,12 @@ func newServer(handle http.HandlerFunc) *server {
 func (s *server) request(id string, body io.Reader) string {
 	r := httptest.NewRequest(http.MethodPost, "/records/"+passport+"?hint="+passport, body)
 	if id != "" {
-		r.Header.Set(httpheader.RequestID, id)
+		r.Header.Set(httpheader.RequestIDHeader, id)
 	}
 
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
-	return w.Result().Header.Get(httpheader.RequestID)
+	return w.Result().Header.Get(httpheader.RequestIDHeader)
 }
 
 func respond(status int) http.HandlerFunc {
@@ -110,13 +110,13 @@ func TestSlowAndFailedRequestsAreLogged(t *testing.T) {
 			time.Sleep(3 * time.Second)
 		}, slow},
 		"requested wait": {func(w http.ResponseWriter, _ *http.Request) {
-			ExpectSlow(w)
+			SuppressSlowRequestLog(w)
 			time.Sleep(time.Minute)
 		}, ""},
 		"internal error": {respond(500), `level=ERROR msg="request failed" route=/records/{did} method=POST status=500`},
 		"outage": {func(w http.ResponseWriter, _ *http.Request) {
 			SetRoute(w, "data")
-			SetReason(w, "unreachable")
+			SetFailureReason(w, "unreachable")
 			w.WriteHeader(503)
 		}, `level=WARN msg="request not answered" route=data method=POST status=503 duration=0s request_id=mine reason=unreachable`},
 		"logged by the handler": {func(w http.ResponseWriter, _ *http.Request) {
@@ -182,7 +182,7 @@ func (w *fileSender) ReadFrom(r io.Reader) (int64, error) {
 	return 0, nil
 }
 
-func TestDownloadUsesSendfileAndGeneratesNoRequestID(t *testing.T) {
+func TestLoggingOverheadForDownloads(t *testing.T) {
 	file := &io.LimitedReader{R: strings.NewReader("")}
 	h := Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		SetRoute(w, "data")

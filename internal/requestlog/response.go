@@ -64,7 +64,7 @@ func (res *response) begin(status int) {
 
 	res.handler.report(res, status)
 	if status >= http.StatusInternalServerError || res.id != "" || httpheader.ParseRequestID(res.request.Header) != "" {
-		res.Header()[httpheader.RequestID] = []string{res.requestID()}
+		res.Header()[httpheader.RequestIDHeader] = []string{res.requestID()}
 	}
 }
 

@@ -100,7 +100,7 @@ func Connect(o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.failover = outbound.Failover(c.Transport)
+	c.failover = outbound.WrapWithFailover(c.Transport)
 
 	tries := 4
 	if o.SingleTry {
@@ -151,4 +151,4 @@ func NewTransport(o Options) (*http.Transport, error) {
 	return t, nil
 }
 
-func (c *Client) CloseIdle() { outbound.CloseIdle(c.failover) }
+func (c *Client) CloseIdle() { outbound.CloseIdleConnections(c.failover) }

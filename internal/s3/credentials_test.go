@@ -112,7 +112,7 @@ var agentFaults = map[int32]string{
 	silent:                         "not responded within 10s",
 }
 
-func TestCloudRoleIsOnlyAnOptInFallback(t *testing.T) {
+func TestFallbackToInstanceCredentialsIsOptIn(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 
@@ -174,7 +174,7 @@ func TestCachedCredentialsAreUsedIfRenewalFails(t *testing.T) {
 	}
 }
 
-func TestCredentialsAgentFailureAtStartupIsTemporary(t *testing.T) {
+func TestClientRecoversIfCredentialsAgentFailsAtStartup(t *testing.T) {
 	for status, cause := range agentFaults {
 		t.Run(cause, func(t *testing.T) {
 			testkit.InVirtualTime(t, func(t *testing.T) {

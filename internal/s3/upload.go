@@ -47,8 +47,8 @@ func (c *Client) BeginUpload(ctx context.Context, bucket, key string) (*Upload, 
 	return &Upload{client: c, bucket: bucket, key: key, id: id}, nil
 }
 
-// Send uploads the part with this number, counted from 1. Several parts may be sent at once.
-func (u *Upload) Send(ctx context.Context, number int, p Part) error {
+// SendPart uploads the part with this number, counted from 1. Several parts may be sent at once.
+func (u *Upload) SendPart(ctx context.Context, number int, p Part) error {
 	stored, err := u.client.PutObjectPart(ctx, u.bucket, u.key, u.id, number, p, p.Size(),
 		minio.PutObjectPartOptions{Md5Base64: p.MD5, DisableContentSha256: true})
 	if err != nil {

@@ -72,11 +72,11 @@ type HTTP struct {
 	announced, failed sync.Once
 }
 
-// OpenHTTP locks the data directory, binds the listener, and calls the open function to build the Parts. The context passed to
+// OpenHTTPServer locks the data directory, binds the listener, and calls the open function to build the Parts. The context passed to
 // that function is cancelled when the server stops.
-func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
+func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
 	c.OnLock = p.ClearReadyFile
-	listener, err := httpservice.Lock(c, p.Log)
+	listener, err := httpservice.NewWithDirLock(c, p.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (h *HTTP) Close() (err error) {
 // Ready, Broken, Reload, Alive and Addresses implement Server.
 func (h *HTTP) Ready() <-chan struct{}  { return h.ready }
 func (h *HTTP) Broken() <-chan struct{} { return h.broken }
-func (h *HTTP) Reload()                 { h.Listener.Reload() }
+func (h *HTTP) Reload()                 { h.Listener.TriggerCertificateReload() }
 
 func (h *HTTP) Alive(context.Context) error {
 	if h.parts.Alive == nil {
@@ -199,7 +199,7 @@ func (h *HTTP) Checks() readiness.List {
 
 // Probes returns a handler for the server's probes, which passes other requests to next. metrics may be nil.
 func (h *HTTP) Probes(to readiness.Audience, metrics, next http.Handler) readiness.Probes {
-	server := readiness.Server{Role: h.Name, Version: h.Version}
+	server := readiness.ServerInfo{Role: h.Name, Version: h.Version}
 	return readiness.Probes{Checks: h.Checks, Audience: to, Server: server, Metrics: metrics, Next: next}
 }
 

@@ -30,7 +30,7 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	defer unread.Close()
 	log := server.NewLogQueue(w).Logger(func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) })
 	config := node.Config{
-		Data: filepath.Join(t.TempDir(), "d"), HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20,
+		Data: filepath.Join(t.TempDir(), "d"), HTTP: "127.0.0.1:0", Admin: node.AdminSocketDisabled, Dev: true, MinFree: 1 << 20,
 	}
 	n, err := node.Open(t.Context(), config, "test", log)
 	if err != nil {

@@ -81,7 +81,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 }
 
 // Lines that cannot be written are counted. The log reports them when the reader is back.
-func TestDroppedLinesAreReportedWhenReaderReturns(t *testing.T) {
+func TestDroppedLinesAreReportedWhenLogReaderRecovers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{}), gone: true}

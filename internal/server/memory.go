@@ -25,7 +25,7 @@ func (p *Process) limitMemory() int64 {
 		return 0
 	}
 
-	limit := memory.RuntimeLimit(cgroupLimit)
+	limit := memory.GoMemoryLimitFor(cgroupLimit)
 	debug.SetMemoryLimit(limit)
 	p.Log.Info("memory is limited", "cgroup", units.BytesSize(float64(cgroupLimit)), "gomemlimit", units.BytesSize(float64(limit)))
 	return limit

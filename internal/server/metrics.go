@@ -14,7 +14,7 @@ import (
 // meanings, so one alert covers all roles. The server must have a listener.
 func (h *HTTP) monitor(metrics prometheus.Registerer) {
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	metrics.MustRegister(readiness.Metrics("dcann_ready", h.Checks), metric.Func(h.collect))
+	metrics.MustRegister(readiness.Metrics("dcann_ready", h.Checks), metric.CollectorFunc(h.collect))
 }
 
 func (h *HTTP) collect(s metric.Scrape) {
@@ -26,19 +26,19 @@ func (h *HTTP) collect(s metric.Scrape) {
 		s.Gauge("dcann_certificate_expiry_timestamp_seconds", "When the first certificate of the HTTPS chain expires.",
 			float64(cert.Expires().Unix()), "certificate", "public")
 		s.Gauge("dcann_certificate_warning", "1 if a certificate in the chain is not valid, or expires soon.",
-			metric.OneIf(cert.ValidityWarning() != ""), "certificate", "public")
+			metric.BoolToFloat(cert.ValidityWarning() != ""), "certificate", "public")
 	}
 
 	const closedHelp = "Connections to the public address that were closed because there were too many."
-	open, gaveWay, refused := h.Listener.Connections().Counts()
+	open, gaveWay, refused := h.Listener.Listener().ConnectionCounts()
 	s.Gauge("dcann_http_connections", "Connections to the public address.", float64(open))
 	s.Counter("dcann_http_connections_closed_total", closedHelp, gaveWay, "which", "waiting")
 	s.Counter("dcann_http_connections_closed_total", closedHelp, refused, "which", "new")
 }
 
-// OpenLastBackupRecord reads the time of the last good backup, and exports it as a metric. Each server with backups calls it
+// OpenLastBackupTimestamp reads the time of the last good backup, and exports it as a metric. Each server with backups calls it
 // once.
-func (h *HTTP) OpenLastBackupRecord() *lastbackup.Timestamp {
+func (h *HTTP) OpenLastBackupTimestamp() *lastbackup.Timestamp {
 	record := lastbackup.Open(h.Listener.DataDir())
 	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}
 	h.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.UnixSeconds))

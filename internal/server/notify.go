@@ -77,7 +77,7 @@ func (n *notifier) Ready(url string) {
 // callback returns nil. If the callback blocks, the keep-alives stop, and the service manager kills the process.
 func (n *notifier) PingWatchdog(ctx context.Context, alive func(context.Context) error) {
 	if n != nil && n.every > 0 {
-		timeutil.Every(ctx, n.every/3, func() {
+		timeutil.RunPeriodically(ctx, n.every/3, func() {
 			if alive(ctx) == nil {
 				n.Send("WATCHDOG=1")
 			}

@@ -72,7 +72,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 					OnReady: func(Addresses) {}}
 				p.Exit = sync.OnceFunc(func() { exited = time.Since(start).Round(time.Second) })
 				err := Run(ctx, p, func(ctx context.Context) (Server, error) {
-					return OpenHTTP(ctx, p, httpservice.Config{Data: t.TempDir()}, func(context.Context, *HTTP) (*Parts, error) {
+					return OpenHTTPServer(ctx, p, httpservice.Config{Data: t.TempDir()}, func(context.Context, *HTTP) (*Parts, error) {
 						step("open")
 						return parts, nil
 					})
@@ -96,7 +96,7 @@ func TestSecondInstanceDoesNotRemoveReadyFile(t *testing.T) {
 	run := func(onReady func(Addresses)) error {
 		p := &Process{Log: slog.New(slog.DiscardHandler), ReadyFile: filepath.Join(data, "ready"), OnReady: onReady}
 		return Run(ctx, p, func(ctx context.Context) (Server, error) {
-			return OpenHTTP(ctx, p, httpservice.Config{Data: data}, func(context.Context, *HTTP) (*Parts, error) { return new(Parts), nil })
+			return OpenHTTPServer(ctx, p, httpservice.Config{Data: data}, func(context.Context, *HTTP) (*Parts, error) { return new(Parts), nil })
 		})
 	}
 

@@ -121,10 +121,10 @@ func (f Field) checkBounds() (advice string) {
 	return advice
 }
 
-// SharedValues returns the settings that are tagged "shared", as a map from name to text. Nodes of different releases compare
+// ClusterWideValues returns the settings that are tagged "shared", as a map from name to text. Nodes of different releases compare
 // these strings, so their format must not change. Paths may differ between machines, so any non-empty path becomes the word
 // "set".
-func SharedValues(settings any) map[string]string {
+func ClusterWideValues(settings any) map[string]string {
 	texts := map[string]string{}
 	for _, f := range Fields(settings) {
 		switch {

@@ -40,7 +40,7 @@ func TestFieldNames(t *testing.T) {
 	}
 }
 
-func TestDefaultsReplaceOnlyZero(t *testing.T) {
+func TestDefaultsApplyOnlyToUnsetFields(t *testing.T) {
 	got := WithDefaults(example{Rate: -1})
 	if want := (example{Rate: -1, Cache: 2 << 20, NodeCA: "ca.pem", Share: 0.5}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -76,8 +76,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestSharedValuesFormat(t *testing.T) {
-	got := SharedValues(WithDefaults(example{TLSCert: "/etc/cert.pem", Peers: []string{"b", "a"}}))
+func TestFormattingOfSharedSettings(t *testing.T) {
+	got := ClusterWideValues(WithDefaults(example{TLSCert: "/etc/cert.pem", Peers: []string{"b", "a"}}))
 	want := map[string]string{"rate": "1000", "cache": "2097152", "tls-cert": "set", "peer": "b a", "remove": "-1s"}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

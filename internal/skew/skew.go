@@ -21,14 +21,14 @@ const (
 	maxCorrection = 10 * time.Minute
 )
 
-// Clock estimates a server's time from its latest response. The zero value is ready to use. It is safe for concurrent use.
-type Clock struct {
+// ServerClock estimates a server's time from its latest response. The zero value is ready to use. It is safe for concurrent use.
+type ServerClock struct {
 	ahead atomic.Pointer[time.Duration] // server time minus time.Now; nil before the first response
 }
 
 // Observe updates the estimate from the headers of a response that has just arrived. The first parameter is the time at which the
 // request was sent. Responses that may come from a cache are ignored.
-func (c *Clock) Observe(sent time.Time, header http.Header) {
+func (c *ServerClock) Observe(sent time.Time, header http.Header) {
 	date, err := http.ParseTime(header.Get("Date"))
 	if err != nil || header.Get("Age") != "" || strings.Contains(header.Get("Cache-Control"), "max-age") {
 		return
@@ -44,7 +44,7 @@ func (c *Clock) Observe(sent time.Time, header http.Header) {
 }
 
 // Now returns the estimated server time. The second result is false until a response with a Date header has been observed.
-func (c *Clock) Now() (now time.Time, known bool) {
+func (c *ServerClock) Now() (now time.Time, known bool) {
 	ahead := c.ahead.Load()
 	if ahead == nil {
 		return time.Time{}, false
@@ -57,26 +57,26 @@ type Source interface {
 	Now() (now time.Time, known bool)
 }
 
-// Reading is the same moment on the local and the server clock. The two times are equal if the offset is small or unknown.
-type Reading struct {
+// ClockComparison is the same moment on the local and the server clock. The two times are equal if the offset is small or unknown.
+type ClockComparison struct {
 	Local  time.Time
 	Server time.Time
 }
 
 // CompareClocks compares this machine's current time, passed as "local", with the server's estimated time.
-func CompareClocks(local time.Time, server Source) Reading {
+func CompareClocks(local time.Time, server Source) ClockComparison {
 	now, known := server.Now()
 	if !known || local.Sub(now).Abs() <= tolerance {
-		return Reading{Local: local, Server: local}
+		return ClockComparison{Local: local, Server: local}
 	}
-	return Reading{Local: local, Server: now}
+	return ClockComparison{Local: local, Server: now}
 }
 
 // ClocksDiffer reports whether the clocks disagree.
-func (r Reading) ClocksDiffer() bool { return !r.Local.Equal(r.Server) }
+func (r ClockComparison) ClocksDiffer() bool { return !r.Local.Equal(r.Server) }
 
 // CorrectedTime returns the server's time, or the local time if the clocks are more than ten minutes apart.
-func (r Reading) CorrectedTime() time.Time {
+func (r ClockComparison) CorrectedTime() time.Time {
 	if r.Local.Sub(r.Server).Abs() > maxCorrection {
 		return r.Local
 	}
@@ -85,7 +85,7 @@ func (r Reading) CorrectedTime() time.Time {
 
 // AnnotateError appends the clock offset to err if the clocks disagree. The server parameter names the other side, such as
 // "registry". err may be nil.
-func (r Reading) AnnotateError(err error, server string) error {
+func (r ClockComparison) AnnotateError(err error, server string) error {
 	if err == nil || !r.ClocksDiffer() {
 		return err
 	}

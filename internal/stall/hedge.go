@@ -23,12 +23,12 @@ type Attempt func(ctx context.Context, node int, alive func()) (settled bool)
 // Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when Hedge
 // returns. Unless a node stalls, the attempts run on the caller's goroutine.
 func Hedge(ctx context.Context, n, first int, try Attempt) int {
-	return HedgeIf(ctx, n, first, try, func(int) bool { return true })
+	return HedgeIfAllowed(ctx, n, first, try, func(int) bool { return true })
 }
 
-// HedgeIf is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIf calls allowed(node) repeatedly. It tries
+// HedgeIfAllowed is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIfAllowed calls allowed(node) repeatedly. It tries
 // the next node only when that call returns true, or the stalled attempt fails.
-func HedgeIf(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
+func HedgeIfAllowed(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {
 		order[i] = (first + i) % n

@@ -37,7 +37,7 @@ func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // The timeout is a minute. The caller's own pauses of an hour must not count towards it.
-func TestIdleTimeoutAppliesToServerButNotCaller(t *testing.T) {
+func TestIdleTimeoutExcludesTimeSpentByCaller(t *testing.T) {
 	for serverPause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
 			pipe := func(r io.Reader) io.Reader { return slowReader{r, t.Context(), time.Hour} }
@@ -50,7 +50,7 @@ func TestIdleTimeoutAppliesToServerButNotCaller(t *testing.T) {
 			}
 
 			completed := err == nil && string(text) == "shoes"
-			if completed != passes || !passes && !Is(err) {
+			if completed != passes || !passes && !IsStallError(err) {
 				t.Errorf("server pauses for %v: got %q, %v; want a complete transfer: %t", serverPause, text, err, passes)
 			}
 		})

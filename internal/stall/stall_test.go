@@ -37,7 +37,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 				}
 			}))
 
-			res, err := (&http.Client{Transport: Transport{memnet.Transport(), limit}}).Get(server.URL + "/long")
+			res, err := (&http.Client{Transport: LivenessTransport{memnet.Transport(), limit}}).Get(server.URL + "/long")
 			if err == nil {
 				_, err = io.ReadAll(res.Body)
 				res.Body.Close()
@@ -53,7 +53,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 
 			earliest := freezeAfter + limit/2
 			latest := freezeAfter + limit
-			if !Is(err) || took < earliest || took > latest {
+			if !IsStallError(err) || took < earliest || took > latest {
 				t.Errorf("frozen after %s: got %v after %s, want a silence error after %s to %s", freezeAfter, err, took, earliest, latest)
 			}
 		})

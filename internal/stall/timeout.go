@@ -27,9 +27,9 @@ func (a *Activity) IdleFor() time.Duration {
 	return time.Since(a.last)
 }
 
-// WithTimeout returns a context that is cancelled once all parties have been idle for the limit, counted from this call at the
+// WithIdleTimeout returns a context that is cancelled once all parties have been idle for the limit, counted from this call at the
 // earliest. The context's cause then wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
-func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
+func WithIdleTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
 	var mu sync.Mutex // guards the clock variable, and serializes its Reset and Stop

@@ -15,8 +15,8 @@ type Error time.Duration
 
 func (e Error) Error() string { return "silent for " + time.Duration(e).String() }
 
-// Is reports whether err wraps a stall.Error.
-func Is(err error) bool {
+// IsStallError reports whether err wraps a stall.Error.
+func IsStallError(err error) bool {
 	_, ok := errors.AsType[Error](err)
 	return ok
 }
@@ -50,9 +50,9 @@ type Watcher struct {
 	silent atomic.Int32 // ticks since the peer last responded
 }
 
-// Watch returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled when no
+// WatchWithPings returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled when no
 // ping has succeeded within the limit. A call that takes less than a tenth of the limit causes no ping.
-func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
+func WatchWithPings(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
 
@@ -81,24 +81,24 @@ func (w *Watcher) TranslateError(err error) error { return explain(err, w.cause(
 // explain returns cause if a call failed because of a stall, and err otherwise. The cause parameter is the reason why the call's
 // context was cancelled.
 func explain(err, cause error) error {
-	if err != nil && err != io.EOF && Is(cause) {
+	if err != nil && err != io.EOF && IsStallError(cause) {
 		return cause
 	}
 	return err
 }
 
-// Transport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit. It watches the server until
+// LivenessTransport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit. It watches the server until
 // the response body is closed. The server is responsive if it sends body data, or gives any response to GET /livez.
-type Transport struct {
+type LivenessTransport struct {
 	Next  http.RoundTripper
 	Limit time.Duration // 0 means no limit
 }
 
-func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t LivenessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.Limit <= 0 {
 		return t.Next.RoundTrip(r)
 	}
-	ctx, w := Watch(r.Context(), t.Limit, func(ctx context.Context) error { return t.ping(ctx, r) })
+	ctx, w := WatchWithPings(r.Context(), t.Limit, func(ctx context.Context) error { return t.ping(ctx, r) })
 	res, err := t.Next.RoundTrip(r.WithContext(ctx))
 	if err != nil {
 		w.Stop()
@@ -108,7 +108,7 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
-func (t Transport) ping(ctx context.Context, call *http.Request) error {
+func (t LivenessTransport) ping(ctx context.Context, call *http.Request) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, call.URL.Scheme+"://"+call.URL.Host+"/livez", nil)
 	if err != nil {
 		return err

@@ -64,14 +64,14 @@ func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 
-	lock := flock.New(path+lockSuffix(), flock.SetFlag(fileowner.LockFlags))
+	lock := flock.New(path+lockSuffix(), flock.SetFlag(fileowner.LockFileOpenFlags))
 	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
 
 	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
 	var err error
-	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFlags, 0o600); err != nil {
+	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFileOpenFlags, 0o600); err != nil {
 		return nil, errors.Join(fileowner.ExplainOpenError(path+".partial", err), o.unlock())
 	}
 	fileowner.ChownToDirOwner(o.file.Name()) // so that a trial run as root does not break the job's later runs

@@ -15,7 +15,7 @@ import (
 )
 
 func TestOutputOverwritesBindMountedFile(t *testing.T) {
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	outside, inside := filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "out")
 	must(0, os.WriteFile(outside, []byte("earlier results\n"), 0o600))
 	must(0, os.WriteFile(inside, nil, 0o600))
@@ -37,7 +37,7 @@ func TestOutputOverwritesBindMountedFile(t *testing.T) {
 }
 
 func TestOutputWrittenByRootBelongsToDirectoryOwner(t *testing.T) {
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	const job = 4711
 	dir := t.TempDir()
 	must(0, os.Chown(dir, job, job))

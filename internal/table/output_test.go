@@ -73,7 +73,7 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 
 // A run resumes only with the same task, the same rows, recent results and a readable progress file. Each case violates one of
 // these conditions. The "first" field is the first input row, and the "progress" field overwrites the progress file.
-func TestOutputDiscardsMismatchedOrStaleProgress(t *testing.T) {
+func TestMismatchedOrStaleProgressFileIsDiscarded(t *testing.T) {
 	tests := map[string]struct {
 		task, first, progress, want string
 		later                       time.Duration
@@ -109,7 +109,7 @@ func TestOutputDiscardsMismatchedOrStaleProgress(t *testing.T) {
 
 // The resume window starts at the last result, so that a long run can be resumed. Attempts that add no result do not extend the
 // window.
-func TestResumeWindowStartsAtLastResult(t *testing.T) {
+func TestProgressFileExpiryIsMeasuredFromLastResult(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {
 		after    time.Duration
@@ -130,7 +130,7 @@ func TestResumeWindowStartsAtLastResult(t *testing.T) {
 	}
 }
 
-func TestOutputRefusesProgressOfNewerRelease(t *testing.T) {
+func TestProgressFileFromNewerReleaseIsRejected(t *testing.T) {
 	path := interrupted(t)
 	must(0, os.WriteFile(path+".resume", []byte(`{"v":2}`), 0o600))
 	if _, err := CreateOutput(path, "task", time.Now(), rowsOf("a")); err == nil || !strings.Contains(err.Error(), "newer release") {

@@ -141,7 +141,7 @@ func TestErrorForBadTableIncludesCause(t *testing.T) {
 }
 
 // Open detects the layout from the first sampleBytes. This table is longer, and each row has 4,000 bytes on two lines.
-func TestRowsAfterSampleAreRead(t *testing.T) {
+func TestTableLargerThanDetectionSampleIsFullyRead(t *testing.T) {
 	const rows = sampleBytes/4000 + 5
 	got, err := readKeys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
 	if strings.Count(got, expand("$A")) != rows || !strings.HasSuffix(got, expand(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
@@ -150,7 +150,7 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 }
 
 // Cells keep their original bytes, so IsUTF8 may be true only if the sample shows that the file is UTF-8.
-func TestUTF8IsReportedOnlyIfSampleProvesIt(t *testing.T) {
+func TestUTF8Detection(t *testing.T) {
 	ascii := expand("$A," + strings.Repeat("x", 4000) + "\n")
 	long := strings.Repeat(ascii, sampleBytes/4000+1)
 	for name, tt := range map[string]struct {

@@ -6,7 +6,7 @@ import (
 )
 
 // SleepIfMonthEndsWithin(time.Hour) sleeps until the next month if at most an hour of this one is left. Time is virtual here.
-func TestAvoidMonthEndWaitsOnlyNearTheEnd(t *testing.T) {
+func TestSleepIfMonthEndsWithin(t *testing.T) {
 	InVirtualTime(t, func(t *testing.T) {
 		newYear := time.Date(2051, time.January, 1, 0, 0, 0, 0, time.UTC)
 		for _, c := range []struct{ from, want time.Time }{

@@ -27,9 +27,9 @@ func withoutDescriptors(t *testing.T, do func() error) error {
 	return do()
 }
 
-// ExpectNoDataLossAdvice calls do() with the open file limit set to 0, so the test must not be parallel. It expects an error that
+// ExpectOpenFileLimitError calls do() with the open file limit set to 0, so the test must not be parallel. It expects an error that
 // says "too many open files". The error must not claim corruption, or advise discarding data.
-func ExpectNoDataLossAdvice(t *testing.T, do func() error) {
+func ExpectOpenFileLimitError(t *testing.T, do func() error) {
 	t.Helper()
 	err := withoutDescriptors(t, do)
 	if err == nil || !strings.Contains(err.Error(), "too many open files") {

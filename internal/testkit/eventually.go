@@ -16,17 +16,17 @@ const WaitTimeout = 90 * time.Second
 // Eventually waits until ok() returns true. After WaitTimeout, it fails t with a message that includes the description "what".
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	RetryUntilOK(t, Condition(what, ok))
+	RetryUntilOK(t, ErrorUnless(what, ok))
 }
 
 // RetryUntilOK calls try() until it returns nil. After WaitTimeout, it fails t with the last error.
 func RetryUntilOK(t testing.TB, try func() error) {
 	t.Helper()
-	RetryWithin(t, WaitTimeout, try)
+	RetryUntilOKWithin(t, WaitTimeout, try)
 }
 
-// RetryWithin is like RetryUntilOK, with the given timeout.
-func RetryWithin(t testing.TB, timeout time.Duration, try func() error) {
+// RetryUntilOKWithin is like RetryUntilOK, with the given timeout.
+func RetryUntilOKWithin(t testing.TB, timeout time.Duration, try func() error) {
 	t.Helper()
 	// Do not use t.Context, which is already cancelled when t's cleanups run.
 	if err := Poll(context.Background(), timeout, try); err != nil {
@@ -34,8 +34,8 @@ func RetryWithin(t testing.TB, timeout time.Duration, try func() error) {
 	}
 }
 
-// Condition adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the "what" text.
-func Condition(what string, ok func() bool) func() error {
+// ErrorUnless adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the "what" text.
+func ErrorUnless(what string, ok func() bool) func() error {
 	return func() error {
 		if ok() {
 			return nil

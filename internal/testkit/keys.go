@@ -24,8 +24,8 @@ func SeededKey(seed []byte) jws.PrivateKey {
 	return must(jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
 }
 
-// Seed returns a deterministic 32-byte seed for name. Golden files depend on its value.
-func Seed(name string) []byte {
+// KeySeed returns a deterministic 32-byte seed for name. Golden files depend on its value.
+func KeySeed(name string) []byte {
 	seed := sha256.Sum256([]byte("dcann test key " + name))
 	return seed[:]
 }

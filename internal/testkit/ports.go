@@ -15,10 +15,10 @@ import (
 // below the ports that "dcann demo" picks.
 const firstPort, portCount = 10000, 10000
 
-// FreeAddress returns a free TCP address on LoopbackHost. Its port is reserved until t ends.
+// FreeAddress returns a free TCP address on RandomLoopbackIP. Its port is reserved until t ends.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
-	return FreeAddressOn(t, LoopbackHost())
+	return FreeAddressOn(t, RandomLoopbackIP())
 }
 
 // FreeAddressOn returns a free TCP address on host. Its port is reserved until t ends.
@@ -49,9 +49,9 @@ func ReserveAddress(host string) (string, error) {
 	return net.JoinHostPort(host, strconv.Itoa(port)), nil
 }
 
-// LoopbackHost returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it returns
+// RandomLoopbackIP returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it returns
 // 127.0.0.1.
-func LoopbackHost() string {
+func RandomLoopbackIP() string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1"
 	}

@@ -27,8 +27,8 @@ func FailIfToolMissing(t testing.TB, what string, err error) {
 	}
 }
 
-// NeedRoot fails the test unless it runs as root.
-func NeedRoot(t testing.TB) {
+// FailUnlessRoot fails the test unless it runs as root.
+func FailUnlessRoot(t testing.TB) {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Fatal("this test needs root on Linux, for its namespaces and mounts")

@@ -6,13 +6,13 @@ package timeutil
 
 import "time"
 
-// Between returns the time elapsed between two clock readings, including any time that the machine was suspended.
-func Between(from, to time.Time) time.Duration {
+// ElapsedBetween returns the time elapsed between two clock readings, including any time that the machine was suspended.
+func ElapsedBetween(from, to time.Time) time.Duration {
 	return max(to.Sub(from), to.Round(0).Sub(from))
 }
 
 // Since is like time.Since, but includes any time that the machine was suspended.
-func Since(t time.Time) time.Duration { return Between(t, time.Now()) }
+func Since(t time.Time) time.Duration { return ElapsedBetween(t, time.Now()) }
 
-// Reached reports whether the wall clock or the monotonic clock has reached t.
-func Reached(t time.Time) bool { return Since(t) >= 0 }
+// IsDue reports whether the wall clock or the monotonic clock has reached t.
+func IsDue(t time.Time) bool { return Since(t) >= 0 }

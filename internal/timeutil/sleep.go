@@ -15,8 +15,8 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// Every calls do() immediately, and then repeatedly until ctx is done, with the given pause between calls.
-func Every(ctx context.Context, pause time.Duration, do func()) {
+// RunPeriodically calls do() immediately, and then repeatedly until ctx is done, with the given pause between calls.
+func RunPeriodically(ctx context.Context, pause time.Duration, do func()) {
 	tick := time.Tick(pause)
 	for {
 		do()

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// TemporarySuffix is the name suffix of files that a crash may leave half written. RemoveTemporary removes them.
+// TemporarySuffix is the name suffix of files that a crash may leave half written. RemoveTemporaryFiles removes them.
 const TemporarySuffix = ".tmp"
 
 // Replace atomically and durably replaces the file at path: after a crash it has either the old content or the new. Only
@@ -88,8 +88,8 @@ func SyncDir(on vfs.FS, dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// RemoveTemporary removes the temporary files that a crash has left in dir.
-func RemoveTemporary(dir string) error {
+// RemoveTemporaryFiles removes the temporary files that a crash has left in dir.
+func RemoveTemporaryFiles(dir string) error {
 	stale, err := filepath.Glob(filepath.Join(dir, "*"+TemporarySuffix))
 	if err != nil {
 		return err

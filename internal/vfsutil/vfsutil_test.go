@@ -51,7 +51,7 @@ func TestCreateInWriteOnlyDirectory(t *testing.T) {
 	}
 }
 
-// Create never overwrites a file, Replace does, and RemoveTemporary deletes what an interrupted write left behind.
+// Create never overwrites a file, Replace does, and RemoveTemporaryFiles deletes what an interrupted write left behind.
 func TestReplace(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")
@@ -68,7 +68,7 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := RemoveTemporary(filepath.Dir(path)); err != nil {
+	if err := RemoveTemporaryFiles(filepath.Dir(path)); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(path)

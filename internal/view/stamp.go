@@ -4,23 +4,23 @@ import (
 	"sync/atomic"
 )
 
-// Version is a snapshot of one change counter. A node increments a counter when a record that maps to its slot changes.
-type Version struct {
+// ChangeCounter is a snapshot of one change counter. A node increments a counter when a record that maps to its slot changes.
+type ChangeCounter struct {
 	Slot  uint32
 	Value uint64
 }
 
-// Stamp records the versions of the records that a response was built from. It is taken before the records are read, so a change
+// ChangeStamp records the versions of the records that a response was built from. It is taken before the records are read, so a change
 // during the read immediately invalidates the response. The zero Stamp is never current. A Stamp is valid only in this process,
 // because the counters reset on restart.
-type Stamp struct {
-	n      int        // total number of counters in the fields "inline" and "more"
-	inline [4]Version // the first counters, stored without an allocation
-	more   []Version
+type ChangeStamp struct {
+	n      int              // total number of counters in the fields "inline" and "more"
+	inline [4]ChangeCounter // the first counters, stored without an allocation
+	more   []ChangeCounter
 }
 
 // Include adds x to the stamp, unless x is already in st.inline.
-func (st *Stamp) Include(x Version) {
+func (st *ChangeStamp) Include(x ChangeCounter) {
 	for _, y := range st.inline[:min(st.n, len(st.inline))] {
 		if x == y {
 			return
@@ -36,7 +36,7 @@ func (st *Stamp) Include(x Version) {
 }
 
 // IsCurrent reports whether the counters, indexed by slot, still have the values recorded in st. It neither locks nor allocates.
-func (st *Stamp) IsCurrent(counters []atomic.Uint64) bool {
+func (st *ChangeStamp) IsCurrent(counters []atomic.Uint64) bool {
 	if st.n == 0 {
 		return false
 	}

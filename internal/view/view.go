@@ -46,7 +46,7 @@ type Record struct {
 	Position uint64 // log position of the latest operation, status change, or acceptance of a public strand
 
 	// Stamp lets a caller cache the view. It stays current until this record or the record of a provider in Strands changes.
-	Stamp Stamp
+	Stamp ChangeStamp
 
 	// Proof is set only by a resolver, which builds its views from a registry's proofs and has no database. Such a view has no
 	// Position or Stamp.

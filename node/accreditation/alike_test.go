@@ -68,7 +68,7 @@ func TestFloodOfLookAlikesCannotHideAccreditedName(t *testing.T) {
 	}
 }
 
-func TestLookAlikeIndexPrefersOverridesToOriginals(t *testing.T) {
+func TestLookAlikeIndexUsesNewNameAfterRename(t *testing.T) {
 	listed := NewLookAlikeIndex([]*Entry{{ID: "renamed", Name: "Sparkasse"}, {ID: "same", Name: "Evergreen"}})
 	index := listed.WithOverrides([]*Entry{{ID: "renamed", Name: "Falcon"}, {ID: "new", Name: "Tea Shop"}})
 

@@ -63,15 +63,15 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	}
 
 	asked := &Application{Head: head, Accreditation: *shown.Organisation, updated: shown.Updated, uses: shown.AccreditedUses,
-		records: walletdir.Records(history.Operations())}
+		records: walletdir.RecordsFromOperations(history.Operations())}
 	if !IsApplicant(asked.Accreditation) {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
 	}
 	return asked, history, nil
 }
 
-// IsUnpublishedUpdate reports whether the application is an update that the registry does not have yet.
-func (p *Application) IsUnpublishedUpdate() bool { return p.handedIn }
+// IsUnsubmittedUpdate reports whether the application is an update that the registry does not have yet.
+func (p *Application) IsUnsubmittedUpdate() bool { return p.handedIn }
 
 // IsDomainUnchanged reports whether the application has the domain that its last accreditation confirmed.
 func (p *Application) IsDomainUnchanged() bool {
@@ -172,10 +172,10 @@ func (p *Application) lines() (lines []string) {
 // line formats a name and a value as one indented row of a description.
 func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
 
-// unredacted escapes a value that looks like a URL with a password, so that outbound.Redact does not hide it. The signer must see
+// unredacted escapes a value that looks like a URL with a password, so that outbound.RedactURLsInText does not hide it. The signer must see
 // everything that is signed.
 func unredacted(value string) string {
-	if outbound.Redact(value) == value {
+	if outbound.RedactURLsInText(value) == value {
 		return value
 	}
 	return strings.ReplaceAll(value, "://", `:\x2f/`)
@@ -255,7 +255,7 @@ func (p *Application) MayBeSoldReason() string {
 
 // HasChangedLegalIdentity reports whether an organisation has ever had a different name, LEI or jurisdiction than it has now.
 func HasChangedLegalIdentity(history *registry.Replay) bool {
-	return hasOtherIdentity(walletdir.Records(history.Operations()), history.InForce())
+	return hasOtherIdentity(walletdir.RecordsFromOperations(history.Operations()), history.InForce())
 }
 
 func hasOtherIdentity(records []*registry.Record, now *registry.Record) bool {

@@ -74,9 +74,9 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 	return s
 }
 
-// Decide returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If MayBeSold
+// NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If MayBeSold
 // is true, the caller must ask the operator whether the owner is the same before it approves.
-func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decision {
+func (p *Application) NewDecision(v Verdict, epoch uint64, warnings []string) Decision {
 	if epoch == 0 {
 		epoch = max(1, p.Accreditation.Epoch)
 	}
@@ -287,7 +287,7 @@ func unproved(text string) string {
 
 func (d Decision) warnings() []string {
 	all := slices.Clone(d.Warnings)
-	if decline.Is(d.Accreditation.Status, d.Accreditation.Reason) {
+	if decline.IsDecline(d.Accreditation.Status, d.Accreditation.Reason) {
 		all = append(all, "it was declined before")
 	} else if d.Accreditation.Status == registry.OrgSuspended {
 		all = append(all, "this ends its suspension")

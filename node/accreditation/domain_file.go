@@ -44,8 +44,8 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 		}
 
 		field, value, _ := strings.Cut(line, ":")
-		value = strings.TrimPrefix(input.Trim(value), "mailto:")
-		isContact := strings.EqualFold(input.Trim(field), "contact")
+		value = strings.TrimPrefix(input.TrimSpaceAndQuotes(value), "mailto:")
+		isContact := strings.EqualFold(input.TrimSpaceAndQuotes(field), "contact")
 		if isContact && len(value) <= maxContact && utf8.ValidString(value) && names.CheckText(value) == nil {
 			f.contact = cmp.Or(f.contact, strings.Clone(value)) // a result must not keep the whole file in memory
 		} else if id, err := input.ParseID(line); err == nil {

@@ -48,7 +48,7 @@ func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	}
 }
 
-func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
+func TestDomainAtPrivateAddressRequiresAllowPrivateFlag(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))
@@ -67,7 +67,7 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 
 // The contact is the first "contact:" line of a domain's file. The table maps a file's content to the expected contact. ID is a
 // placeholder for the applicant's identifier.
-func TestDomainFileContact(t *testing.T) {
+func TestContactIsParsedFromDomainFile(t *testing.T) {
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	for saved, want := range map[string]string{
 		"contact: a@b.example\nID":                     "a@b.example",

@@ -30,7 +30,7 @@ func (c *country) startDesk(address, dir string) (link string, stop func()) {
 	d, err := clerkpage.Open(dir, c.clientOf(address), newDomains(), time.Now)
 	c.must(err)
 	listener := memnet.Listen()
-	link, err = d.WriteLink(listener.Addr())
+	link, err = d.WriteLinkFile(listener.Addr())
 	c.must(err)
 
 	var log strings.Builder

@@ -94,7 +94,7 @@ func inCountry(t *testing.T, test func(*testing.T, *country)) {
 // startNode starts a node, and waits until it can serve proofs.
 func (c *country) startNode() {
 	t := c.t
-	config := node.Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20}
+	config := node.Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: node.AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 	config.Clock = steadyClocks{}
 	n, err := node.Open(t.Context(), config, "test", slog.New(slog.DiscardHandler))
 	c.must(err)
@@ -251,7 +251,7 @@ func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accredita
 	for _, id := range ids {
 		asked, err := accreditation.FetchApplication(c.t.Context(), c.client, id)
 		c.must(err)
-		decisions = append(decisions, asked.Decide(v, 0, nil))
+		decisions = append(decisions, asked.NewDecision(v, 0, nil))
 	}
 	return c.sign(c.fileOf(decisions...).Bytes())
 }

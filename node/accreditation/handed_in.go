@@ -93,9 +93,9 @@ func (f *DecisionFile) handedIn() *registry.Operation {
 	return f.heads[0]
 }
 
-// UpdateSendWindow returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
+// SubmissionWindow returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
 // file has no such update.
-func (f *DecisionFile) UpdateSendWindow() (at, until time.Time, ok bool) {
+func (f *DecisionFile) SubmissionWindow() (at, until time.Time, ok bool) {
 	update := f.handedIn()
 	if update == nil {
 		return at, until, false
@@ -115,7 +115,7 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	}
 
 	at := agreedTime(update)
-	if walletdir.RetiresKey(update.Content) { // such an update must not arrive early, and the registry's time has only whole seconds
+	if walletdir.OperationRetiresKey(update.Content) { // such an update must not arrive early, and the registry's time has only whole seconds
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {

@@ -30,10 +30,10 @@ func (c *country) approveUpdate(update *registry.Operation) *accreditation.Decis
 	c.t.Helper()
 	asked, err := accreditation.FetchApplicationWithUpdate(c.t.Context(), c.client, update)
 	c.must(err)
-	return c.sign(c.fileOf(asked.Decide(accreditation.Approved, 0, nil)).Bytes())
+	return c.sign(c.fileOf(asked.NewDecision(accreditation.Approved, 0, nil)).Bytes())
 }
 
-func TestPresignedUpdateIsSentWithApprovalOnTime(t *testing.T) {
+func TestPresignedUpdateIsSubmittedAtAgreedTime(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
@@ -97,7 +97,7 @@ func TestInvalidOrOutdatedPresignedUpdateIsRejected(t *testing.T) {
 	})
 }
 
-func TestSendRejectsUnknownSignerBeforeWaiting(t *testing.T) {
+func TestApprovalByUnknownSignerIsRejectedImmediately(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		f := c.approveUpdate(c.signUpdate(c.accredited("Vault"), 2*time.Minute, named("Other")))
 

@@ -87,7 +87,7 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 // IsApplicant reports whether an organisation has had no status other than a decline. Only an applicant can be declined: a
 // suspension would cut off the customers of any other organisation.
 func IsApplicant(s wire.AccreditationStatus) bool {
-	return s.Epoch == 0 || decline.Is(s.Status, s.Reason)
+	return s.Epoch == 0 || decline.IsDecline(s.Status, s.Reason)
 }
 
 // Warnings returns what the operator must look into before an approval.
@@ -127,7 +127,7 @@ func ListOrganisations(ctx context.Context, c *client.Client, progress func(coun
 		}
 	}
 
-	slices.SortFunc(all, OldestFirst)
+	slices.SortFunc(all, CompareOldestFirst)
 	return all, nil
 }
 
@@ -163,8 +163,8 @@ func listedEntry(shown wire.Record) (*Entry, error) {
 		Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}), nil
 }
 
-// OldestFirst compares entries by Since, and then by ID. ListOrganisations returns them in this order.
-func OldestFirst(a, b *Entry) int {
+// CompareOldestFirst compares entries by Since, and then by ID. ListOrganisations returns them in this order.
+func CompareOldestFirst(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 

@@ -32,8 +32,8 @@ type Outcome struct {
 	Detail string      `json:"detail,omitzero"`
 }
 
-// Fail records err as the reason why the decision has not taken effect.
-func (o *Outcome) Fail(err error) {
+// RecordFailure records err as the reason why the decision has not taken effect.
+func (o *Outcome) RecordFailure(err error) {
 	o.Result = Refused
 	o.Detail = err.Error()
 	if errors.Is(err, registry.Unavailable) || errors.Is(err, registry.Stale) || errors.Is(err, context.Canceled) {
@@ -82,7 +82,7 @@ func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(form
 			o.Name = f.heads[i].Record.Name
 			o.Result, err = f.send(ctx, c, i, status)
 			if err != nil {
-				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
+				o.RecordFailure(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
 			} else if f.Decisions[i].Verdict == Declined {
 				o.Result = string(Declined)
 			}

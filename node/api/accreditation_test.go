@@ -108,7 +108,7 @@ func (cutOffCluster) CheckBoundedRead() error {
 	return registry.Errorf(registry.Unavailable, "no leader")
 }
 
-func TestAccreditedJWKSFailsInsteadOfServingStaleKeys(t *testing.T) {
+func TestJWKSWithAccreditationFilterIsNeverServedStale(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

@@ -15,7 +15,7 @@ import (
 func (s *localState) AsOf() lookup.AsOf { return s.asOfAge(s.cluster.Staleness()) }
 
 func (s *localState) asOfAge(age time.Duration, known bool) lookup.AsOf {
-	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessValue(age, known), Sealed: s.sealedValue()}
+	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(age, known), Sealed: s.sealedValue()}
 }
 
 // indexHeader caches the last formatted value of Dcann-Index.
@@ -45,7 +45,7 @@ type sealedHeader struct {
 
 // sealedValue returns the value of Dcann-Sealed, or nil if no checkpoint has been published yet.
 func (s *localState) sealedValue() []string {
-	p := s.state.Log().Published()
+	p := s.state.Log().CurrentPublication()
 	last := s.sealed.Load()
 	if p == nil {
 		return nil

@@ -265,8 +265,8 @@ func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	})
 }
 
-// TestUnavailableHasRetryAfter checks that every 503 has Retry-After, and that every wait for the cluster has a timeout.
-func TestUnavailableHasRetryAfter(t *testing.T) {
+// TestEvery503ResponseHasRetryAfterHeader checks that every 503 has Retry-After, and that every wait for the cluster has a timeout.
+func TestEvery503ResponseHasRetryAfterHeader(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{onWait: func(ctx context.Context) {

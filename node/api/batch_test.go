@@ -223,7 +223,7 @@ func TestOperationBatch(t *testing.T) {
 
 // The first line identifies its passport, but its signer is not a valid key. The second line is valid, but must be skipped
 // because it is for the same passport.
-func TestBatchSkipsPassportAfterItsMalformedLine(t *testing.T) {
+func TestMalformedBatchLineBlocksLaterLinesForSamePassport(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -283,7 +283,7 @@ func BenchmarkHotResolve(b *testing.B) {
 	ids := createPassports(f, passportCount(10_000))
 	address := strings.TrimPrefix(f.url, "http://")
 	sample := f.get(wire.PathIdentifiers+string(ids[0])).want(b, 200)
-	bare := bareServer(b, sample, serving.HTTPServer(f.Echo, f.Server.Log))
+	bare := bareServer(b, sample, serving.NewHTTPServer(f.Echo, f.Server.Log))
 	all := requests(wire.PathIdentifiers+"%s", ids)
 	order := make([]int, 1<<16)
 	z := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.07, 1, uint64(len(ids)-1))

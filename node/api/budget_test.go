@@ -107,12 +107,12 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 
 // heldBy returns how much of the budget b an address is using.
 func heldBy(b *limit.Budget, addr string) int64 {
-	return b.HeldBy(limit.SourceOf(netip.MustParseAddr(addr)))
+	return b.UsedBy(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
 // A batch's operations may take longer than the deadline for reading its body. The server must not mistake the expired deadline
 // for a disconnected client.
-func TestSlowBatchSucceedsAfterBodyReadDeadline(t *testing.T) {
+func TestBatchProcessingMayOutlastBodyReadDeadline(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
@@ -140,7 +140,7 @@ func TestSlowBatchSucceedsAfterBodyReadDeadline(t *testing.T) {
 }
 
 // Clients that announce a body but do not send it must leave memory for other requests.
-func TestPendingBodyReservesLittleMemory(t *testing.T) {
+func TestRequestUsesSmallMemoryReservationUntilBodyArrives(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -189,7 +189,7 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 			fmt.Sprintf("a request body | at most %.0f s without data, at least %d KiB a second, at most %.0f min | –",
 				wire.BodySilence.Seconds(), wire.BodyRate>>10, wire.BodyTimeout.Minutes()),
 			fmt.Sprintf("a response | at most %.0f s for the next 64 KiB; at least %d KiB a second if the response is held in memory | –",
-				wire.WriteTimeout.Seconds(), lookup.MinReadRate>>10),
+				wire.WriteTimeout.Seconds(), lookup.MinClientBytesPerSecond>>10),
 			fmt.Sprintf("a page of a history or of organisations | %d MiB, %d organisations examined | –", wire.MaxPageBytes>>20, maxExamined),
 			fmt.Sprintf("pages being rendered or queued | half the cores render | %d | 429, `Retry-After`; 503 for a page that waits for more than %.0f s",
 				wire.MaxPagesPerAddress, wire.MaxWait.Seconds()),

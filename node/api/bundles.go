@@ -43,7 +43,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 	if err != nil {
 		return err
 	}
-	policyFrom, err := lookup.OptionalUint(q, wire.ParamPolicyFrom)
+	policyFrom, err := lookup.ParseOptionalUint(q, wire.ParamPolicyFrom)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) error {
 	var size uint64
 	for _, id := range ids {
-		needed, err := s.state.Log().RequiredPublishedSize(id, proof.Query{})
+		needed, err := s.state.Log().SizeNeededForBundle(id, proof.Query{})
 		if err != nil {
 			return err
 		}
@@ -134,14 +134,14 @@ func (s proofHandlers) renderBundles(
 
 	// The client's rate limit is charged one request for every wire.ScanCost log entries that were read.
 	read := 0
-	defer func() { s.Limits.Charge(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 
-	err := s.state.Log().Bundles(ctx, ids, policyFrom, lookup.EntriesPerPageStep, func(b *proof.Bundle) error {
+	err := s.state.Log().ForEachBundle(ctx, ids, policyFrom, lookup.EntriesPerRenderStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof failed or is too long (EntriesPerPageStep); the client must request it separately
+		case b == nil: // the proof failed or is too long (EntriesPerRenderStep); the client must request it separately
 			line = []byte("{}")
-			read += lookup.EntriesPerPageStep
+			read += lookup.EntriesPerRenderStep
 		case b.Record == nil: // the policy
 			s.setConsistencyProof(c, b)
 			line = b.JSON()
@@ -156,7 +156,7 @@ func (s proofHandlers) renderBundles(
 		}
 		p.Body = append(append(p.Body, line...), '\n')
 		lines++
-		if lines%lookup.EntriesPerPageStep != 0 {
+		if lines%lookup.EntriesPerRenderStep != 0 {
 			return nil
 		}
 		return p.Yield(ctx)
@@ -177,6 +177,6 @@ func bundleListOf(lines []byte) []byte {
 	body = append(body, `{"policy":`...)
 	body = append(body, policy...)
 	body = append(body, `,"parts":[`...)
-	body = append(body, lookup.JoinLines(parts)...)
+	body = append(body, lookup.JoinLinesWithCommas(parts)...)
 	return append(body, "]}"...)
 }

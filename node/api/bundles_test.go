@@ -31,7 +31,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		moved, _, d := b.home.passportWithProvider("https://b.example/")
 		deactivated, _, _ := b.home.passportWithProvider("https://c.example/")
 		longHistory, _ := b.home.passport()
-		for range lookup.EntriesPerPageStep {
+		for range lookup.EntriesPerRenderStep {
 			longHistory.update(func(*registry.Record) {})
 		}
 
@@ -52,7 +52,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		}
 
 		// Each line equals the bundle that a single request returns. There is an error line instead for a record with more than
-		// EntriesPerPageStep entries, and for an identifier of another country.
+		// EntriesPerRenderStep entries, and for an identifier of another country.
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])
 			wantErr := id == longHistory.id || id == foreign

@@ -14,10 +14,10 @@ func TestBundleResponsesIncludeConsistencyProof(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		f.trust()
-		old := f.store.Log().Published()
+		old := f.store.Log().CurrentPublication()
 		holder, _, _ := f.passportWithProvider("https://vault.example/")
 		f.trust()
-		now := f.store.Log().Published()
+		now := f.store.Log().CurrentPublication()
 
 		path := wire.BundlePath(holder.id, proof.Query{}, false)
 		known := strconv.FormatInt(old.Size, 10)

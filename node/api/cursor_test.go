@@ -204,7 +204,7 @@ func (d manualCluster) create(t *testing.T) {
 
 // If a new timeline begins while a stream is open, the stream continues only if the log still has every entry that the stream has
 // sent. A recovered node may have to discard entries that it has already served.
-func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
+func TestOpenEventStreamAfterTimelineChange(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
@@ -227,7 +227,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	server := httptest.NewServer(serving.HTTPServer(s.Echo, s.Log).Handler)
+	server := httptest.NewServer(serving.NewHTTPServer(s.Echo, s.Log).Handler)
 	defer func() {
 		s.Close() // ends the streams; otherwise server.Close would wait for them
 		server.Close()

@@ -100,7 +100,7 @@ func (s *eventHandlers) cachedPage(want *eventQuery) *eventPage {
 }
 
 func (s *eventHandlers) renderVersion() renderVersion {
-	return renderVersion{s.state.ErasureIndex(), s.state.Timelines().Current().Number}
+	return renderVersion{s.state.LastErasureIndex(), s.state.Timelines().Current().Number}
 }
 
 // renderEvents renders the query's next page. The caller must have acquired the renderTokens semaphore, and renderEvents releases
@@ -115,12 +115,12 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	from := s.renderVersion()
 	end := s.state.NextPosition()
 	if page := s.cachedPage(want); page != nil {
-		s.Throttle.PauseAfter(began.Add(-page.took)) // count the time twice: sending a page costs about as much as rendering it
+		s.Throttle.PauseIfOverloaded(began.Add(-page.took)) // count the time twice: sending a page costs about as much as rendering it
 		return page, nil
 	}
 
-	defer s.Throttle.PauseAfter(began)
-	buf := lookup.TakeBuffer()
+	defer s.Throttle.PauseIfOverloaded(began)
+	buf := lookup.GetBuffer()
 	defer lookup.PutBuffer(buf)
 	page := &eventPage{next: want.after, end: end}
 	if err := s.appendEvents(buf, want, page); err != nil {
@@ -197,7 +197,7 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 	dst = append(dst, `,"cursor":"`...)
 	dst = append(cursor.Append(dst), '"')
 	dst = lookup.AppendStringMember(dst, "type", kind)
-	dst = lookup.AppendTime(dst, "time", e.Time)
+	dst = lookup.AppendTimeMember(dst, "time", e.Time)
 
 	// In a seal, Subject holds the root hash and Seq holds the timeline number, so their JSON members have other names.
 	subject := "subject"
@@ -208,7 +208,7 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 	}
 	dst = append(lookup.AppendMemberName(dst, subject), '"')
 	dst = append(hex.AppendEncode(dst, e.Subject[:]), '"')
-	dst = lookup.AppendUint(dst, seq, e.Seq)
+	dst = lookup.AppendUintMember(dst, seq, e.Seq)
 
 	dst, err := appendEventObject(dst, e)
 	dst = append(dst, '}', '\n')

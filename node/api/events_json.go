@@ -47,7 +47,7 @@ func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, wan
 	p.Body = append(p.Body, opening...)
 
 	more := true
-	for steps := 0; more && steps < maxEventSteps && p.NextStepSize() > 0; steps++ {
+	for steps := 0; more && steps < maxEventSteps && p.NextRenderStepSize() > 0; steps++ {
 		want.limit = p.Left
 		step := eventPage{next: want.after}
 		if err := s.appendEvents(&step.text, &want, &step); err != nil {
@@ -61,12 +61,12 @@ func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, wan
 		p.Body = append(p.Body, step.text...)
 		want.after = step.next
 		more = step.more || step.count == want.limit
-		if err := p.EndStep(ctx, step.count); err != nil {
+		if err := p.FinishRenderStep(ctx, step.count); err != nil {
 			return err
 		}
 	}
 
-	events := lookup.JoinLines(p.Body[len(opening):])
+	events := lookup.JoinLinesWithCommas(p.Body[len(opening):])
 	p.Body = append(p.Body[:len(opening)+len(events)], ']')
 	if more {
 		p.Body = lookup.AppendStringMember(p.Body, "next", want.after.String())

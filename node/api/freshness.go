@@ -16,7 +16,7 @@ import (
 // Each wait, for min_index and for the leader, takes at most wire.MaxWait.
 //
 // The error's kind is Unavailable, or Conflict if a restore from a backup has lost the Raft entry at min_index.
-func (s *localState) ReadBarrier(ctx context.Context, f lookup.Freshness) (lookup.AsOf, error) {
+func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness) (lookup.AsOf, error) {
 	if f.MinIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
 			return lookup.AsOf{}, err
@@ -62,7 +62,7 @@ func (s *localState) linearizable(ctx context.Context) (lookup.AsOf, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return lookup.AsOf{}, waitError(err, "a confirmation of leadership")
 	}
-	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessValue(0, true), Sealed: s.sealedValue()}, nil
+	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(0, true), Sealed: s.sealedValue()}, nil
 }
 
 // justStarted reports whether this node has yet to hear from a leader after starting. That usually takes less than a second.
@@ -74,7 +74,7 @@ func (s *localState) justStarted() bool {
 
 // waitIndex waits until this node has applied min_index. It fails early if the node is too stale for a bounded read. ReadBarrier
 // repeats that check afterwards, because this node may lose its leader during the wait.
-func (s *localState) waitIndex(ctx context.Context, f lookup.Freshness) error {
+func (s *localState) waitIndex(ctx context.Context, f lookup.RequiredFreshness) error {
 	check := func() error { return validateMinIndex(s.state.Timelines(), f.MinIndex) }
 	if err := s.checkCaughtUp(ctx, check); err != nil {
 		return err

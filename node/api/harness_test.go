@@ -163,7 +163,7 @@ func (f *fixture) serve(change func(*http.Server)) {
 
 	transport.MaxIdleConnsPerHost = 64
 	transport.DisableCompression = true
-	server := serving.HTTPServer(f.Echo, f.Server.Log)
+	server := serving.NewHTTPServer(f.Echo, f.Server.Log)
 	if change != nil {
 		change(server)
 	}

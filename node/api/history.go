@@ -56,7 +56,7 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 }
 
 // renderHistory writes a wire.History with the operations whose sequence number is greater than *after. A nil pointer selects all
-// operations. It reads p.NextStepSize() operations at a time, until the page is full.
+// operations. It reads p.NextRenderStepSize() operations at a time, until the page is full.
 func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id registry.ID, after *uint64) error {
 	p.Body = append(p.Body, `{"operations":[`...)
 	more := true
@@ -64,13 +64,13 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id re
 	pageSize := p.Left
 	defer func() { // charge the client's rate limit for the work, even if the client has disconnected
 		written := pageSize - p.Left
-		s.Limits.Charge(p.Memory.From, written/wire.ScanCost)
+		s.Limits.ChargeExtraRequests(p.Memory.From, written/wire.ScanCost)
 	}()
 
-	for more && p.NextStepSize() > 0 {
+	for more && p.NextRenderStepSize() > 0 {
 		var entries []state.HistoryEntry
 		var err error
-		if entries, more, err = s.state.History(id, after, p.NextStepSize()); err != nil {
+		if entries, more, err = s.state.History(id, after, p.NextRenderStepSize()); err != nil {
 			return err
 		}
 		for i := range entries {
@@ -81,14 +81,14 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id re
 			p.Body = lookup.AppendJSON(p.Body, historyEntry(&entries[i]))
 			after = &entries[i].Seq
 		}
-		if err := p.EndStep(ctx, len(entries)); err != nil {
+		if err := p.FinishRenderStep(ctx, len(entries)); err != nil {
 			return err
 		}
 	}
 
 	p.Body = append(p.Body, ']')
 	if more {
-		p.Body = lookup.AppendUint(p.Body, "next", *after)
+		p.Body = lookup.AppendUintMember(p.Body, "next", *after)
 	}
 	p.Body = append(p.Body, '}')
 	return nil

@@ -167,7 +167,7 @@ func TestCreationLimitAppliesOnlyToSuccessfulCreations(t *testing.T) {
 
 // An address over its limit sends creations whose iat is just outside the allowed range. The node must respond with Quota, not
 // Invalid, because the leader's clock may differ slightly and the leader might accept that iat.
-func TestQuotaErrorOutranksBorderlineIssueTime(t *testing.T) {
+func TestQuotaIsEnforcedDespiteClockSkew(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var leader *countingCluster

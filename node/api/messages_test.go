@@ -64,7 +64,7 @@ func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 
 // The error for a bad cursor must name the offending header or parameter, and must not suggest a value that would also be
 // rejected.
-func TestErrorForBadCursorIdentifiesHeaderOrParameter(t *testing.T) {
+func TestInvalidCursorErrorMessages(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -89,7 +89,7 @@ func TestErrorForBadCursorIdentifiesHeaderOrParameter(t *testing.T) {
 
 // Instead of a temporary error, an EventSource gets a stream that ends at once. A browser does not reconnect after an error
 // status, but does after a stream has ended.
-func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
+func TestEventSourceIsToldToRetryDuringOutage(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{bounded: registry.Errorf(registry.Unavailable, "no leader")}

@@ -57,7 +57,7 @@ func TestHighSSignatureIsAcceptedAndStoredAsLowS(t *testing.T) {
 	})
 }
 
-func TestHighSSignatureIsNormalizedInStatementButNotInBundle(t *testing.T) {
+func TestSignatureNormalizationLeavesBundleUnchanged(t *testing.T) {
 	t.Parallel()
 	m := rogue.Must(jws.Sign(testkit.NewKeyWithAlgorithm(jws.ES256), "k", "t", []byte("{}")))
 	high := testkit.WithHighSSignature(m)
@@ -77,7 +77,7 @@ func TestHighSSignatureIsNormalizedInStatementButNotInBundle(t *testing.T) {
 	}
 }
 
-func TestErrorExplainsHowToFixJWTLibraryDefaults(t *testing.T) {
+func TestErrorMessagesForCommonJWTMistakes(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

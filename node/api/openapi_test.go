@@ -150,7 +150,7 @@ func TestOpenAPILimitsMatchCode(t *testing.T) {
 			"more than " + seconds(wire.HeaderTimeout) + " to send the request headers",
 			"idle for " + minutes(wire.IdleTimeout),
 			seconds(wire.WriteTimeout) + " to read the next 64 KiB",
-			fmt.Sprintf("less than %d KiB a second", lookup.MinReadRate>>10),
+			fmt.Sprintf("less than %d KiB a second", lookup.MinClientBytesPerSecond>>10),
 			"within " + seconds(wire.AnswerTimeout),
 			"at most " + seconds(wire.MaxWait),
 			"stalls for " + seconds(wire.BodySilence),
@@ -175,7 +175,7 @@ func TestOpenAPILimitsMatchCode(t *testing.T) {
 		{file.at("components", "parameters", "minIndex"), []string{"at most " + seconds(wire.MaxWait)}},
 		{did.at("get"), []string{fmt.Sprintf("at most %d bytes", wire.MaxDIDURL)}},
 		{did.at("post", "requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxOptions>>10)}},
-		{bundles, []string{fmt.Sprintf("more than %d entries", lookup.EntriesPerPageStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
+		{bundles, []string{fmt.Sprintf("more than %d entries", lookup.EntriesPerRenderStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
 		{bundles.at("requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxBundlesBytes>>10)}},
 		{batch, []string{fmt.Sprintf("At most %d MiB", wire.MaxResolveBytes>>20)}},
 		{file.at("paths", wire.PathBatch, "post", "requestBody"), []string{
@@ -192,7 +192,7 @@ func TestOpenAPILimitsMatchCode(t *testing.T) {
 	}
 }
 
-func TestRegistryInfoHealthAndMetricsRoutes(t *testing.T) {
+func TestInformationalRoutes(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -30,7 +30,7 @@ type writeHandlers struct {
 
 func newWriteHandlers(local *localState) *writeHandlers {
 	lines := linesInFlight(local.config.MemoryBytes)
-	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: lookup.NewLongWorkSemaphore()}
+	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: lookup.NewHeavyWorkSemaphore()}
 }
 
 // submission returns the handler for one type of signed object. If the query has sealed=true, the handler responds only when a
@@ -91,7 +91,7 @@ func (s *writeHandlers) submitApproval(c *echo.Context, _ wire.Submission) (stat
 	if err != nil {
 		return state.Result{}, err
 	}
-	return s.parseAndSubmit(c.Request(), state.ApprovalRequest, body)
+	return s.parseAndSubmit(c.Request(), state.ApprovalCommandType, body)
 }
 
 func (s *writeHandlers) parseAndSubmit(r *http.Request, command state.CommandType, body []byte) (state.Result, error) {
@@ -119,7 +119,7 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	}
 
 	kibibytes := len(body) >> 10
-	s.Limits.Charge(memory.From, kibibytes)
+	s.Limits.ChargeExtraRequests(memory.From, kibibytes)
 	if len(body) > wire.MaxOperation {
 		select {
 		case s.bundleTokens <- struct{}{}:
@@ -155,7 +155,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 		return s.cluster.Submit(ctx, object)
 	}
 
-	refund, limitErr := s.Limits.CountCreation(r)
+	refund, limitErr := s.Limits.ChargeCreationQuota(r)
 	if limitErr != nil {
 		return s.overLimit(ctx, op, limitErr)
 	}
@@ -233,8 +233,8 @@ func appendSubmitted(dst []byte, r state.Result) []byte {
 	dst = append(dst, `{"id":`...)
 	dst = lookup.AppendString(dst, r.ID)
 	dst = lookup.AppendStringMember(dst, "op", r.Op)
-	dst = lookup.AppendUint(dst, "seq", r.Seq)
-	dst = lookup.AppendUint(dst, "position", r.Position)
+	dst = lookup.AppendUintMember(dst, "seq", r.Seq)
+	dst = lookup.AppendUintMember(dst, "position", r.Position)
 	return append(dst, '}')
 }
 

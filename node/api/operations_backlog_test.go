@@ -13,7 +13,7 @@ import (
 
 // Config.ExpectWrite announces a write to the cluster. The announcement must end once the write is parsed, even if parsing fails.
 // Otherwise it would delay all later Raft batches.
-func TestWriteAnnouncementEndsAfterParsing(t *testing.T) {
+func TestPendingWriteCountIsDecrementedAfterParsing(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var announced atomic.Int32

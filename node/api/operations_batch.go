@@ -82,7 +82,7 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 
 	items, err := s.submitLines(c, &results)
 	if err != nil {
-		c.Set(lookup.BodyUnreadKey, true)
+		c.Set(lookup.ContextKeyUnreadBody, true)
 		if len(items) > 0 {
 			return cause.OutcomeUnknown.Attach(err)
 		}
@@ -154,7 +154,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 			}
 		}
 
-		s.Limits.Charge(results.From, wire.BatchCost)
+		s.Limits.ChargeExtraRequests(results.From, wire.BatchCost)
 		window <- struct{}{}
 		item := &batchItem{done: make(chan struct{})}
 		items = append(items, item)
@@ -187,7 +187,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 func batchLine(text []byte) ([]byte, error) {
 	var operation string
 	if err := jws.DecodeJSON(text, &operation); err != nil {
-		return nil, lookup.Invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
+		return nil, lookup.InvalidRequestf("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
 	}
 	return []byte(operation), nil
 }
@@ -246,7 +246,7 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	var problem wire.Problem
 	switch {
 	case item.err != nil:
-		problem = s.BatchLineProblem(request, item.err)
+		problem = s.ProblemForBatchLine(request, item.err)
 		status = problem.Status
 	case item.result.Duplicate: // the operation had been accepted earlier
 		status = http.StatusOK
@@ -261,9 +261,9 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	if item.err != nil {
 		dst = lookup.AppendProblem(lookup.AppendMemberName(dst, "problem"), problem)
 	} else {
-		dst = lookup.AppendUint(dst, "seq", item.result.Seq)
-		dst = lookup.AppendUint(dst, "position", item.result.Position)
-		dst = lookup.AppendUint(dst, "index", item.result.Index)
+		dst = lookup.AppendUintMember(dst, "seq", item.result.Seq)
+		dst = lookup.AppendUintMember(dst, "position", item.result.Position)
+		dst = lookup.AppendUintMember(dst, "index", item.result.Index)
 	}
 	return append(dst, '}', '\n')
 }

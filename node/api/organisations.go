@@ -38,7 +38,7 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	})
 }
 
-// renderOrganisations writes wire.OrganisationPage. It searches for p.NextStepSize() results at a time, until the page is full,
+// renderOrganisations writes wire.OrganisationPage. It searches for p.NextRenderStepSize() results at a time, until the page is full,
 // the list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined
 // organisations, because a search can be expensive even if it finds little.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page, want state.OrganisationQuery) error {
@@ -46,9 +46,9 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 	now := s.Now()
 	examined := 0
 	first := true
-	defer func() { s.Limits.Charge(p.Memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
+	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
 
-	for want.Limit = p.NextStepSize(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextStepSize() {
+	for want.Limit = p.NextRenderStepSize(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextRenderStepSize() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {
 			return err
@@ -68,7 +68,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 			p.Body = lookup.AppendRecord(p.Body, v, now)
 		}
 
-		if err := p.EndStep(ctx, len(views)); err != nil {
+		if err := p.FinishRenderStep(ctx, len(views)); err != nil {
 			return err
 		}
 		want.After = next
@@ -94,26 +94,26 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 
 	for name := range q {
 		if q.Get(name) == "" {
-			return want, lookup.Invalid("query parameter %s is empty: give it a value or omit it", name)
+			return want, lookup.InvalidRequestf("query parameter %s is empty: give it a value or omit it", name)
 		}
 	}
 	switch want.Role {
 	case "", registry.RoleProvider, registry.RoleRecipient, registry.RoleAttestor:
 	default:
-		return want, lookup.Invalid("role %.20q: expected provider, recipient or attestor", want.Role)
+		return want, lookup.InvalidRequestf("role %.20q: expected provider, recipient or attestor", want.Role)
 	}
 	switch want.Status {
 	case "", registry.OrgPending, registry.OrgActive, registry.OrgSuspended, registry.OrgRevoked:
 	default:
-		return want, lookup.Invalid("status %.20q: expected pending, active, suspended or revoked", want.Status)
+		return want, lookup.InvalidRequestf("status %.20q: expected pending, active, suspended or revoked", want.Status)
 	}
 
 	want.ByName = q.Has(wire.ParamOrder)
 	if want.ByName && q.Get(wire.ParamOrder) != wire.ParamName {
-		return want, lookup.Invalid("order %.20q: expected name", q.Get(wire.ParamOrder))
+		return want, lookup.InvalidRequestf("order %.20q: expected name", q.Get(wire.ParamOrder))
 	}
 	if len(want.Name) > registry.MaxName {
-		return want, lookup.Invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
+		return want, lookup.InvalidRequestf("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
 	}
 	var err error
 	want.Limit, err = lookup.ParseLimit(q, wire.DefaultPage, wire.MaxPage)

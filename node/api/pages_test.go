@@ -72,7 +72,7 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 		pages, seqs := 0, []uint64{}
 		for after := (*uint64)(nil); ; pages++ {
 			a := f.get(wire.HistoryPath(id, after, wire.MaxPage)).want(t, http.StatusOK)
-			if most := wire.MaxPageBytes + lookup.EntriesPerPageStep*(wire.MaxOperation+1024); len(a.body) > most {
+			if most := wire.MaxPageBytes + lookup.EntriesPerRenderStep*(wire.MaxOperation+1024); len(a.body) > most {
 				t.Errorf("a page has %d bytes, want at most %d", len(a.body), most)
 			}
 
@@ -96,17 +96,17 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 
 // A page of organisations is rendered in steps. No organisation may be lost between two steps, and rendering must stop when the
 // client disconnects.
-func TestOrganisationPagesAreCompleteAndStopOnCancel(t *testing.T) {
+func TestOrganisationListPagination(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		const n = 2*lookup.EntriesPerPageStep + 3
+		const n = 2*lookup.EntriesPerRenderStep + 3
 		for i := range n {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
 		}
 
 		// The table maps a page's limit to the number of pages that the n organisations fill.
-		for limit, pages := range map[int]int{wire.MaxPage: 1, lookup.EntriesPerPageStep + 2: 2, 5: 7} {
+		for limit, pages := range map[int]int{wire.MaxPage: 1, lookup.EntriesPerRenderStep + 2: 2, 5: 7} {
 			seen := map[registry.ID]bool{}
 			q := wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
 			for got := 1; ; got++ {
@@ -136,8 +136,8 @@ func TestOrganisationPagesAreCompleteAndStopOnCancel(t *testing.T) {
 			rendered = wire.MaxPage - p.Left
 			return err
 		})
-		if !errors.Is(err, context.Canceled) || rendered != lookup.EntriesPerPageStep {
-			t.Errorf("cancelled request: got %d entries and %v, want %d and context.Canceled", rendered, err, lookup.EntriesPerPageStep)
+		if !errors.Is(err, context.Canceled) || rendered != lookup.EntriesPerRenderStep {
+			t.Errorf("cancelled request: got %d entries and %v, want %d and context.Canceled", rendered, err, lookup.EntriesPerRenderStep)
 		}
 	})
 }

@@ -39,7 +39,7 @@ func (s recordHandlers) private(c *echo.Context) error {
 		return err
 	}
 	if ask.Iss != id {
-		return lookup.Invalid("the signed request's issuer (iss) is %s: expected the identifier in the path, %s", ask.Iss, id)
+		return lookup.InvalidRequestf("the signed request's issuer (iss) is %s: expected the identifier in the path, %s", ask.Iss, id)
 	}
 
 	at, err := s.ReadBarrier(c.Request().Context(), fresh)

@@ -83,7 +83,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 }
 
 // A removed strand that a recovery could still bring back is shown only with ?earlier=true.
-func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
+func TestPrivateReadOmitsRemovedStrandsByDefault(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -81,7 +81,7 @@ func (s proofHandlers) checkpoint(c *echo.Context) error {
 		return err
 	}
 
-	p := s.state.Log().Published()
+	p := s.state.Log().CurrentPublication()
 	if p == nil {
 		return state.ErrUnpublished
 	}
@@ -99,7 +99,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	timeline, err := lookup.OptionalUint(q, wire.ParamEpoch)
+	timeline, err := lookup.ParseOptionalUint(q, wire.ParamEpoch)
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 			return registry.Errorf(registry.NotFound, "the log of timeline %d is not available: "+
 				"this registry serves only the log of timeline %d", timeline, present)
 		}
-		return cmp.Or(checkPrefix(prefix, s.state.Log().Published()), err)
+		return cmp.Or(checkPrefix(prefix, s.state.Log().CurrentPublication()), err)
 	})
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 		}
 	}
 
-	needed := func() (uint64, error) { return s.state.Log().RequiredPublishedSize(id, want) }
+	needed := func() (uint64, error) { return s.state.Log().SizeNeededForBundle(id, want) }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
@@ -192,7 +192,7 @@ func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservatio
 
 	var body wire.Disclosures
 	if jws.DecodeJSON(text, &body) != nil || body.Disclosures == nil || len(body.Disclosures) > registry.MaxStrands {
-		return nil, lookup.Invalid(`body: expected {"disclosures":[…]} with at most %d of them`, registry.MaxStrands)
+		return nil, lookup.InvalidRequestf(`body: expected {"disclosures":[…]} with at most %d of them`, registry.MaxStrands)
 	}
 	for i, text := range body.Disclosures {
 		d, err := registry.ParseDisclosure(text)
@@ -209,7 +209,7 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 	text := c.Param("subject")
 	key, err := hex.DecodeString(text)
 	if err != nil || len(key) != len(merkle.Key{}) || hex.EncodeToString(key) != text {
-		return lookup.Invalid("subject %.80q: expected 64 hexadecimal digits in lower case", text)
+		return lookup.InvalidRequestf("subject %.80q: expected 64 hexadecimal digits in lower case", text)
 	}
 
 	q, fresh, err := lookup.ParseReadQuery(c.Request(), wire.ParamSealed)
@@ -233,7 +233,7 @@ type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 //
 // If the query has sealed=true, bundle first waits for the published log to reach the size that the needed callback returns.
 func (s proofHandlers) bundle(
-	c *echo.Context, q url.Values, fresh lookup.Freshness, needed func() (uint64, error), prove prover,
+	c *echo.Context, q url.Values, fresh lookup.RequiredFreshness, needed func() (uint64, error), prove prover,
 ) error {
 	sealed, err := lookup.ParseBool(q, wire.ParamSealed, false)
 	if err != nil {
@@ -268,10 +268,10 @@ func (s proofHandlers) bundle(
 
 	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.Page) error {
 		read := 0
-		defer func() { s.Limits.Charge(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+		defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 		b, err := prove(ctx, func() error {
 			read++
-			if read%lookup.EntriesPerPageStep != 0 {
+			if read%lookup.EntriesPerRenderStep != 0 {
 				return nil
 			}
 			return p.Yield(ctx)
@@ -286,7 +286,7 @@ func (s proofHandlers) bundle(
 
 var errLongBundle = errors.New("the proof bundle is too long to be built without queueing")
 
-// shortBundle builds a bundle of at most EntriesPerPageStep entries. For a longer one, it returns errLongBundle.
+// shortBundle builds a bundle of at most EntriesPerRenderStep entries. For a longer one, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
 	select {
 	case s.WorkerTokens <- struct{}{}:
@@ -298,7 +298,7 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 	read := 0
 	b, err := prove(ctx, func() error {
 		read++
-		if read > lookup.EntriesPerPageStep {
+		if read > lookup.EntriesPerRenderStep {
 			return errLongBundle
 		}
 		return nil
@@ -315,7 +315,7 @@ func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
 	switch {
 	case s.awaitPublished(ctx, size):
 		return nil
-	case s.state.Log().Published() == nil:
+	case s.state.Log().CurrentPublication() == nil:
 		return state.ErrUnpublished
 	}
 	return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
@@ -330,7 +330,7 @@ func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 	log := s.state.Log()
 	for {
 		next := log.NextPublishSignal()
-		if p := log.Published(); p != nil && uint64(p.Size) >= size {
+		if p := log.CurrentPublication(); p != nil && uint64(p.Size) >= size {
 			return true
 		}
 		select {

@@ -20,7 +20,7 @@ import (
 func (f *fixture) trust() *proof.Trust {
 	f.Helper()
 	testkit.Eventually(f, "the journal is published", func() bool {
-		p := f.store.Log().Published()
+		p := f.store.Log().CurrentPublication()
 		return p != nil && uint64(p.Size) == f.store.NextPosition()
 	})
 
@@ -109,15 +109,15 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 	})
 }
 
-// The PageTokens semaphore limits how many pages a node renders at a time. Only a bundle with more than EntriesPerPageStep
+// The PageTokens semaphore limits how many pages a node renders at a time. Only a bundle with more than EntriesPerRenderStep
 // entries needs a token, so a shorter bundle is served even while all tokens are taken.
-func TestOnlyLongBundlesQueueForRendering(t *testing.T) {
+func TestRenderingLimitAppliesOnlyToLargeBundles(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		short, _ := f.passport()
 		long, _ := f.passport()
-		for range lookup.EntriesPerPageStep {
+		for range lookup.EntriesPerRenderStep {
 			long.update(func(*registry.Record) {})
 		}
 
@@ -153,7 +153,7 @@ func TestLogTileSizesAndCacheHeaders(t *testing.T) {
 		}
 		all.Wait()
 		f.trust() // waits until the log is published
-		timeline := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
+		timeline := strconv.FormatUint(f.store.Log().CurrentPublication().Epoch, 10)
 		const (
 			tileWidth  = 256
 			hashBytes  = 32

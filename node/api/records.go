@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nodeRecords is the lookup.Source of a node.
+// nodeRecords is the lookup.RecordSource of a node.
 type nodeRecords struct{ *localState }
 
-// TryBarrier implements lookup.Source.
+// TryBarrier implements lookup.RecordSource.
 func (o nodeRecords) TryBarrier() (lookup.AsOf, bool) {
 	at, err := o.bounded()
 	return at, err == nil
 }
 
-// View implements lookup.Source.
+// View implements lookup.RecordSource.
 func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, error) {
 	v, err := o.version(want)
 	if err != nil || !want.ForDocument || v.Organisation == nil {
@@ -40,7 +40,7 @@ func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, err
 	if err != nil {
 		return nil, err
 	}
-	v.Keys = lookup.WithoutStolenKeys(v, ring)
+	v.Keys = lookup.KeysExcludingStolen(v, ring)
 	return v, nil
 }
 
@@ -57,13 +57,15 @@ func (o nodeRecords) version(want lookup.Query) (*view.Record, error) {
 	return o.state.Record(want.ID)
 }
 
-// Current implements lookup.Source.
-func (o nodeRecords) Current(stamp *view.Stamp, _ *view.Proof) bool { return o.state.IsCurrent(*stamp) }
+// Current implements lookup.RecordSource.
+func (o nodeRecords) Current(stamp *view.ChangeStamp, _ *view.Proof) bool {
+	return o.state.IsCurrent(*stamp)
+}
 
-// BatchHandler implements lookup.Source.
+// BatchHandler implements lookup.RecordSource.
 func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
 	if q.Has(wire.ParamAfter) {
-		return nil, lookup.Invalid("%s: a node has no cursor of changes: send this request to the resolver that gave you the cursor",
+		return nil, lookup.InvalidRequestf("%s: a node has no cursor of changes: send this request to the resolver that gave you the cursor",
 			wire.ParamAfter)
 	}
 	return (*lookup.Batch).RenderInChunks, nil

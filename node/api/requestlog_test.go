@@ -38,7 +38,7 @@ func TestSlowAndFailedLookupsAreLoggedWithoutPassportID(t *testing.T) {
 	})
 }
 
-func TestRequestedWaitIsNotLoggedAsSlow(t *testing.T) {
+func TestMinIndexWaitIsNotLoggedAsSlowRequest(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -74,7 +74,7 @@ func TestWarningsAboutUnavailabilityAreRateLimited(t *testing.T) {
 		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = peerrpc.WrapPlannedStop(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
+		cl.bounded = peerrpc.WrapAsPlannedStop(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{

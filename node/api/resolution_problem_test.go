@@ -52,7 +52,7 @@ func (a answer) wantResult(t testing.TB, kind registry.Kind, members string) {
 	}
 }
 
-func TestResolutionInOutageHasErrorInItsMetadata(t *testing.T) {
+func TestDIDResolutionMetadataIncludesErrorDuringOutage(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -72,7 +72,7 @@ func TestResolutionInOutageHasErrorInItsMetadata(t *testing.T) {
 	})
 }
 
-func TestRefusedResolutionHasErrorInItsMetadata(t *testing.T) {
+func TestDIDResolutionMetadataIncludesErrorWhenRejected(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {

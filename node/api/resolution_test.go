@@ -350,7 +350,7 @@ func TestResolveByVersionIDAndVersionTime(t *testing.T) {
 }
 
 // An earlier version of a document lists a strand's endpoint only while the provider currently accepts the strand.
-func TestEarlierVersionListsOnlyCurrentlyAcceptedServices(t *testing.T) {
+func TestOldDIDDocumentOmitsWithdrawnServices(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -368,7 +368,7 @@ func TestEarlierVersionListsOnlyCurrentlyAcceptedServices(t *testing.T) {
 }
 
 // Resolution options are accepted in the query, in an encoded DID URL, and in the body of a POST.
-func TestResolutionOptionsInQueryURLAndBody(t *testing.T) {
+func TestDIDResolutionOptions(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -491,7 +491,7 @@ func TestDereferenceServiceAndFragment(t *testing.T) {
 }
 
 // A DID URL with a fragment never yields a resolution result. The server uses the Accept header's next preference instead.
-func TestFragmentNeverNegotiatesResolutionResult(t *testing.T) {
+func TestContentNegotiationForDIDURLWithFragment(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -29,7 +29,7 @@ func (b *twoCountries) changes(t *testing.T, query string) (changes wire.Changes
 	return changes
 }
 
-func TestChangeFeedIncludesTokenOfUpdatedRecord(t *testing.T) {
+func TestChangeFeedReportsUpdateOfWatchedRecord(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)

@@ -99,7 +99,7 @@ func TestResolverLinearizableLookupSeesAcknowledgedWrites(t *testing.T) {
 	})
 }
 
-func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
+func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		const backoff = true
@@ -141,7 +141,7 @@ func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
 	})
 }
 
-func TestBundleWaitsOnlyForPublicationOfItsOwnEntries(t *testing.T) {
+func TestBundleIsNotDelayedByUnrelatedUnpublishedEntries(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -187,7 +187,7 @@ func TestBundleWaitsOnlyForPublicationOfItsOwnEntries(t *testing.T) {
 	})
 }
 
-func TestResolverRejectsTooStaleJWKSAndDIDDocuments(t *testing.T) {
+func TestResolverStalenessLimits(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -231,7 +231,7 @@ func TestResolverRejectsTooStaleJWKSAndDIDDocuments(t *testing.T) {
 	})
 }
 
-func TestLookupByTimeShowsNoAccreditation(t *testing.T) {
+func TestHistoricalLookupOmitsAccreditation(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

@@ -264,7 +264,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 
 // The passport moves abroad while its provider stays at home, and then the home country fails. Dereferencing the strand's service
 // must report the failure. The DID document still resolves, and is marked as incomplete.
-func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
+func TestDereferencingFailsIfProviderRegistryIsUnavailable(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -420,7 +420,7 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 }
 
 // In a batch, each identifier gets its own status. Only the lookups that exceed the limit on cache misses are refused.
-func TestCacheMissLimitAppliesToBatchAcrossCountries(t *testing.T) {
+func TestCacheMissRateLimitInBatchLookup(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
@@ -483,7 +483,7 @@ func TestResolverStreamsResultsOfSlowBatch(t *testing.T) {
 }
 
 // An attacker can make a company look up one passport repeatedly. That must not block the company's other lookups.
-func TestCacheMissesAreLimitedPerIdentifier(t *testing.T) {
+func TestCacheMissesAreRateLimitedPerIdentifier(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
@@ -506,9 +506,9 @@ func TestCacheMissesAreLimitedPerIdentifier(t *testing.T) {
 		request := httptest.NewRequest(http.MethodGet, "/keyring", nil)
 		var err error
 		for range 2 * missBurstSeconds {
-			_, err = b.resolverAPI.Find(request, alice.id, fresh)
+			_, err = b.resolverAPI.FindRecord(request, alice.id, fresh)
 		}
-		_, other := b.resolverAPI.Find(request, vault.id, fresh)
+		_, other := b.resolverAPI.FindRecord(request, vault.id, fresh)
 		if !errors.Is(err, registry.Quota) || other != nil {
 			t.Errorf("Find: got %v for the passport and %v for another record, want only the first refused", err, other)
 		}
@@ -590,7 +590,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 
 // A deactivation without finalAt tells a company to delete data. The resolver may therefore remove finalAt only when it has a
 // newer proof, and never just because finalAt has passed on its own clock.
-func TestResolverDoesNotTreatStaleRecordAsFinal(t *testing.T) {
+func TestDeactivationIsNotFinalWithoutNewerProof(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

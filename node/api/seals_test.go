@@ -53,7 +53,7 @@ func (d manualCluster) seal(t *testing.T, times int) {
 }
 
 // The event stream always includes policies. It includes seals only on request.
-func TestEventStreamIncludesPoliciesAndOptionalSeals(t *testing.T) {
+func TestEventStreamOmitsSealsByDefault(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
@@ -116,9 +116,9 @@ func TestEventStreamIncludesPoliciesAndOptionalSeals(t *testing.T) {
 	})
 }
 
-// TestEventStreamSkipsSeals checks that a stream does not reread the seals that it has skipped, and that it keeps sending
+// TestEventStreamDoesNotRereadOmittedSeals checks that a stream does not reread the seals that it has skipped, and that it keeps sending
 // heartbeats while only seals are written.
-func TestEventStreamSkipsSeals(t *testing.T) {
+func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
@@ -156,7 +156,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 
 // A response must be compressed even if it begins with pages of skipped seals. Such empty pages must not flush the headers,
 // because the server cannot yet know whether the body is worth compressing.
-func TestEventStreamIsCompressedAfterSkippedSeals(t *testing.T) {
+func TestEventStreamCompressionWithLeadingEmptyPages(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)

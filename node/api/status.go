@@ -52,9 +52,9 @@ func (s statusHandlers) registry(c *echo.Context) error {
 		nextKey = s.config.NextCheckpointKey()
 	}
 
-	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
+	published := cmp.Or(s.state.Log().CurrentPublication(), new(state.Publication))
 	return lookup.WriteJSON(c, http.StatusOK, wire.Registry{
-		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().FormerCheckpoints(),
+		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().EarlierTimelineCheckpoints(),
 		Timeline: timeline, Federated: s.state.IsFederated(), RestorePending: restorePending, NextCheckpointKey: nextKey,
 		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
@@ -100,7 +100,7 @@ func (s statusHandlers) index(context.Context) lookup.HomePage {
 	if policy := s.state.Policy(); policy != nil {
 		page.Countries = []registry.Country{policy.Country}
 	}
-	if p := s.state.Log().Published(); p != nil {
+	if p := s.state.Log().CurrentPublication(); p != nil {
 		page.Checkpoint = &lookup.Checkpoint{Size: p.Size, Time: p.Time}
 		age := s.config.Clock.Now().Sub(p.Time)
 		page.Age = max(age, 0).Truncate(time.Second)

@@ -35,9 +35,9 @@ func takeAllTokens(tokens chan struct{}) (free func()) {
 	}
 }
 
-// TestHeavyWorkWaitsForToken checks that a CPU-heavy request waits for a token of its semaphore, and that ordinary lookups
+// TestCPUHeavyRequestsHaveConcurrencyLimit checks that a CPU-heavy request waits for a token of its semaphore, and that ordinary lookups
 // succeed meanwhile.
-func TestHeavyWorkWaitsForToken(t *testing.T) {
+func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -109,9 +109,9 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 	})
 }
 
-// TestBatchHasBoundedNumberOfLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens remain for
+// TestBatchLookupConcurrencyIsBounded checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens remain for
 // other batches.
-func TestBatchHasBoundedNumberOfLinesInFlight(t *testing.T) {
+func TestBatchLookupConcurrencyIsBounded(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
@@ -195,8 +195,8 @@ func TestQueuedPageRequestsAreLimitedPerAddress(t *testing.T) {
 	})
 }
 
-// TestLongWorkIsThrottled checks that organisation pages, events and batch lookups each consult the throttle.
-func TestLongWorkIsThrottled(t *testing.T) {
+// TestBulkReadsAreThrottled checks that organisation pages, events and batch lookups each consult the throttle.
+func TestBulkReadsAreThrottled(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

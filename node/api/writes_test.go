@@ -128,7 +128,7 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 
 // A status statement must be signed with the accreditation key, and must refer to the organisation's current head. An acceptance
 // must be signed by the provider.
-func TestSubmitStatusAndAcceptanceStatements(t *testing.T) {
+func TestSubmittedStatementsAreValidated(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -193,7 +193,7 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 }
 
 // The destination must not exist, and its parent must. Leftovers of an earlier attempt in DIR.partial are discarded.
-func TestReceiveRequiresNewDestination(t *testing.T) {
+func TestReceiveRejectsExistingDestination(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()

@@ -14,9 +14,9 @@ import (
 // chunk is the size of a read or write buffer, in bytes.
 const chunk = 256 << 10
 
-// Source is a directory to be archived, such as a Pebble checkpoint. Its files must not change until they have been read. Safe
+// SourceDir is a directory to be archived, such as a Pebble checkpoint. Its files must not change until they have been read. Safe
 // for concurrent use: each Reader is independent.
-type Source struct {
+type SourceDir struct {
 	fs     vfs.FS
 	dir    string
 	header Header
@@ -26,7 +26,7 @@ type Source struct {
 
 // New lists the files of dir, which must have no subdirectories, and sets h.Files. It does not read the files
 // yet.
-func New(fs vfs.FS, dir string, h Header) (*Source, error) {
+func New(fs vfs.FS, dir string, h Header) (*SourceDir, error) {
 	names, err := fs.List(dir)
 	if err != nil {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)
@@ -50,24 +50,24 @@ func New(fs vfs.FS, dir string, h Header) (*Source, error) {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)
 	}
 	size := h.ContentSize() + h.framingSize(len(start)-prefixLen-sumLen)
-	return &Source{fs: fs, dir: dir, header: h, start: start, size: size}, nil
+	return &SourceDir{fs: fs, dir: dir, header: h, start: start, size: size}, nil
 }
 
 // Header returns the header of the archive, with Files. The caller must not modify it.
-func (s *Source) Header() Header { return s.header }
+func (s *SourceDir) Header() Header { return s.header }
 
 // Size returns the exact number of bytes that a Reader and WriteTo yield.
-func (s *Source) Size() int64 { return s.size }
+func (s *SourceDir) Size() int64 { return s.size }
 
 // WriteTo implements io.WriterTo. After an error, the output is not a usable archive.
-func (s *Source) WriteTo(w io.Writer) (int64, error) {
+func (s *SourceDir) WriteTo(w io.Writer) (int64, error) {
 	r := s.Reader()
 	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, make([]byte, chunk)) // the wrapper hides ReadFrom, so the buffer is used
 	return n, errors.Join(err, r.Close())
 }
 
 // Reader returns a reader of the whole archive. The caller closes it. Not safe for concurrent use.
-func (s *Source) Reader() io.ReadCloser {
+func (s *SourceDir) Reader() io.ReadCloser {
 	r := &reader{src: s, pending: s.start, archiveHash: sha256.New(), fileHash: sha256.New()}
 	r.archiveHash.Write(s.start)
 	return r
@@ -75,7 +75,7 @@ func (s *Source) Reader() io.ReadCloser {
 
 // reader produces the archive on the fly: the header, then each file followed by its checksum, then the final checksum.
 type reader struct {
-	src         *Source
+	src         *SourceDir
 	pending     []byte    // header or checksum bytes, which are returned before anything else
 	next        int       // index of the current file in header.Files
 	file        vfs.File  // the current file, or nil if it is not open yet

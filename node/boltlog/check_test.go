@@ -106,5 +106,5 @@ func TestOSErrorAtOpenDoesNotAdviseReset(t *testing.T) {
 	if err := open(); err != nil {
 		t.Fatal(err)
 	}
-	testkit.ExpectNoDataLossAdvice(t, open)
+	testkit.ExpectOpenFileLimitError(t, open)
 }

@@ -49,7 +49,7 @@ func (h *logContents) read(path string) error {
 
 	for _, key := range []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand", "Restored"} {
 		value, err := db.Get([]byte(key))
-		if err != nil && !errors.Is(err, ErrNoValue) {
+		if err != nil && !errors.Is(err, ErrKeyNotFound) {
 			return err
 		}
 		h.Values = append(h.Values, fmt.Sprintf("%s %x %v", key, value, err))
@@ -227,7 +227,7 @@ func TestZeroedElementCountIsDetected(t *testing.T) {
 
 // One flipped bit can make a page reference point to an older version of the page, whose entries and values all have valid
 // checksums. Page numbers are unpredictable, so the test tries every page.
-func TestReferenceToOlderPageIsDetected(t *testing.T) {
+func TestCorruptPagePointerIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 1500)) // large enough that the values bucket gets its own page
 	head := c.head()
@@ -261,7 +261,7 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 }
 
 // A small log has all its keys in one page, so no parent page bounds the first and the last key.
-func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
+func TestBitFlipInBoundaryKeyIsDetected(t *testing.T) {
 	t.Parallel()
 
 	// The log holds the indexes [first, last]. One flipped bit changes the key "from" into "to".

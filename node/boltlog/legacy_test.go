@@ -137,7 +137,7 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 
 // A tool that opens the file with Bolt can drop the freelist. The file then looks like a legacy file, but its legacy keys for the
 // term and the vote are outdated.
-func TestLostFreelistDoesNotRollBackTerm(t *testing.T) {
+func TestRaftTermIsPreservedAfterFreelistLoss(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
 	withCurrentRelease(t, path, func(db *File) error { return db.SetUint64([]byte("CurrentTerm"), 9) })

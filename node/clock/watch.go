@@ -26,7 +26,7 @@ const MaxOffset = 5 * time.Second
 // the node needs evidence that its clock is correct.
 const maxGap = 30 * 24 * time.Hour
 
-// noteEvery is how often NoteAgreesWithMajority records that the clock is correct. A step (a jump of the wall clock, as when
+// noteEvery is how often RecordAgreementWithMajority records that the clock is correct. A step (a jump of the wall clock, as when
 // someone sets it) is measured from the latest such record. If the record were never renewed, NTP's small corrections could add
 // up to more than MaxOffset over weeks, and raise a warning.
 const noteEvery = time.Minute
@@ -34,7 +34,7 @@ const noteEvery = time.Minute
 // watchFile is the name of the file that holds the savedState.
 const watchFile = "clock.json"
 
-// Watch checks this machine's wall clock without contacting another node. A node with a suspect clock writes nothing, because the
+// Monitor checks this machine's wall clock without contacting another node. A node with a suspect clock writes nothing, because the
 // timestamps of log entries come from that clock. The clock is suspect in three cases:
 //   - It was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it with the
 //     uptime, which cannot be set.
@@ -45,7 +45,7 @@ const watchFile = "clock.json"
 //
 // While the clock is suspect, Watch keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
 // is corrected or an operator confirms it. Safe for concurrent use.
-type Watch struct {
+type Monitor struct {
 	node   string
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
@@ -89,11 +89,11 @@ const (
 	clockUnverified             // after a reboot, the clock shows a gap of more than maxGap
 )
 
-// NewWatch returns a Watch for a node's clocks, with the state that an earlier Watch saved in dir. The function "last" returns
+// NewMonitor returns a Watch for a node's clocks, with the state that an earlier Watch saved in dir. The function "last" returns
 // the registry time of the last entry.
-func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Watch, error) {
+func NewMonitor(dir, node string, clocks Clocks, last func() registry.Millis) (*Monitor, error) {
 	path := filepath.Join(dir, watchFile)
-	w := &Watch{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}
+	w := &Monitor{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}
 
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -114,7 +114,7 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 
 // Check returns an error of kind Unavailable, with the reason, if the clock is suspect. The argument is true if this node is the
 // leader, and so would write the next entry.
-func (w *Watch) Check(leads bool) error {
+func (w *Monitor) Check(leads bool) error {
 	now, warning, why, previous := w.update(leads)
 	switch {
 	case warning == previous: // nothing new to report
@@ -135,7 +135,7 @@ func (w *Watch) Check(leads bool) error {
 }
 
 // update checks the clock and stores the result. It also returns the result of the previous check.
-func (w *Watch) update(leads bool) (now time.Time, warning warningKind, why string, previous warningKind) {
+func (w *Monitor) update(leads bool) (now time.Time, warning warningKind, why string, previous warningKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -158,7 +158,7 @@ func (w *Watch) update(leads bool) (now time.Time, warning warningKind, why stri
 const retryAfter = 10 * time.Second
 
 // read returns the wall clock, and its offset from the uptime. The offset changes when the wall clock is stepped.
-func (w *Watch) read() (now time.Time, offset time.Duration) {
+func (w *Monitor) read() (now time.Time, offset time.Duration) {
 	now = w.clocks.Now().Round(0) // strips the monotonic reading, which would hide a step
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
@@ -170,7 +170,7 @@ const (
 )
 
 // evaluate returns the first reason to suspect the clock, and a message for it. The caller holds mu.
-func (w *Watch) evaluate(now time.Time, offset time.Duration, leads bool) (warningKind, string) {
+func (w *Monitor) evaluate(now time.Time, offset time.Duration, leads bool) (warningKind, string) {
 	saved := &w.state
 	last := w.last()
 	lastEntry := last.Time()
@@ -204,7 +204,7 @@ func (w *Watch) evaluate(now time.Time, offset time.Duration, leads bool) (warni
 }
 
 // message formats a warning: what is wrong with the clock, and what the operator can do.
-func (w *Watch) message(format string, args ...any) string {
+func (w *Monitor) message(format string, args ...any) string {
 	return fmt.Sprintf("the clock of node %s ", w.node) + fmt.Sprintf(format, args...) +
 		"; the node writes nothing until the clock is set right or, if it is right, until an operator types there: " +
 		"dcann cluster confirm-clock --config FILE"
@@ -219,9 +219,9 @@ func direction(step time.Duration) string {
 	return "forward"
 }
 
-// NoteAgreesWithMajority records that the clock agrees with a majority of the nodes, or that there are no other nodes. It does
+// RecordAgreementWithMajority records that the clock agrees with a majority of the nodes, or that there are no other nodes. It does
 // not clear a warning.
-func (w *Watch) NoteAgreesWithMajority() {
+func (w *Monitor) RecordAgreementWithMajority() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -236,9 +236,9 @@ func (w *Watch) NoteAgreesWithMajority() {
 	w.recordCorrect(now, offset)
 }
 
-// NoteAgreesWithLeader records that the clock agrees with the leader's clock, which is not suspect. That clears a warning about a
+// RecordAgreementWithLeader records that the clock agrees with the leader's clock, which is not suspect. That clears a warning about a
 // step or a long gap.
-func (w *Watch) NoteAgreesWithLeader() {
+func (w *Monitor) RecordAgreementWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
@@ -247,10 +247,10 @@ func (w *Watch) NoteAgreesWithLeader() {
 	}
 }
 
-// NoteDiffersFromLeader records that the clock is far from the leader's. If the clock has not been stepped, it has
+// RecordDisagreementWithLeader records that the clock is far from the leader's. If the clock has not been stepped, it has
 // drifted, as on a virtual machine that was paused. NTP or an operator will then step it to the correct time. That step
 // must not raise a warning, so this method forgets the saved offset against which steps are measured.
-func (w *Watch) NoteDiffersFromLeader() {
+func (w *Monitor) RecordDisagreementWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
@@ -261,7 +261,7 @@ func (w *Watch) NoteDiffersFromLeader() {
 }
 
 // recordCorrect records that the clock is correct at this moment. The caller holds mu.
-func (w *Watch) recordCorrect(now time.Time, offset time.Duration) {
+func (w *Monitor) recordCorrect(now time.Time, offset time.Duration) {
 	saved := &w.state
 	saved.Boot = w.boot
 	saved.Offset = &offset
@@ -273,7 +273,7 @@ func (w *Watch) recordCorrect(now time.Time, offset time.Duration) {
 }
 
 // ConfirmClock declares the clock correct and clears any warning. Call Save to keep the confirmation across a restart.
-func (w *Watch) ConfirmClock() {
+func (w *Monitor) ConfirmClock() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
@@ -283,7 +283,7 @@ func (w *Watch) ConfirmClock() {
 }
 
 // Save writes the state to its file if it has changed.
-func (w *Watch) Save() error {
+func (w *Monitor) Save() error {
 	w.saving.Lock()
 	defer w.saving.Unlock()
 

@@ -18,7 +18,7 @@ type machine struct {
 	dir, boot      string
 	now, lastEntry time.Time
 	uptime         time.Duration
-	watch          *Watch
+	watch          *Monitor
 }
 
 func (m *machine) Now() time.Time           { return m.now }
@@ -26,7 +26,7 @@ func (m *machine) SinceBoot() time.Duration { return m.uptime }
 func (m *machine) Boot() string             { return m.boot }
 
 func (m *machine) start() {
-	watch, err := NewWatch(m.dir, "n1", m, func() registry.Millis { return registry.MillisOf(m.lastEntry) })
+	watch, err := NewMonitor(m.dir, "n1", m, func() registry.Millis { return registry.MillisOf(m.lastEntry) })
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -66,11 +66,11 @@ func (m *machine) do(event string) {
 	case "confirm":
 		m.watch.ConfirmClock()
 	case "majority-agrees":
-		m.watch.NoteAgreesWithMajority()
+		m.watch.RecordAgreementWithMajority()
 	case "leader-agrees":
-		m.watch.NoteAgreesWithLeader()
+		m.watch.RecordAgreementWithLeader()
 	case "leader-differs":
-		m.watch.NoteDiffersFromLeader()
+		m.watch.RecordDisagreementWithLeader()
 	default:
 		m.t.Fatalf("unknown event %q", event)
 	}
@@ -116,7 +116,7 @@ func TestWatchDetectsSuspectClock(t *testing.T) {
 			now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 			m := &machine{t: t, dir: t.TempDir(), boot: "first", now: now, lastEntry: now}
 			m.start()
-			m.watch.NoteAgreesWithMajority()
+			m.watch.RecordAgreementWithMajority()
 			for event := range strings.SplitSeq(test.events, ", ") {
 				m.do(event)
 			}
@@ -131,8 +131,8 @@ func TestWatchDetectsSuspectClock(t *testing.T) {
 
 func TestOSErrorDoesNotAdviseDeletingClockFile(t *testing.T) {
 	dir := t.TempDir()
-	testkit.ExpectNoDataLossAdvice(t, func() error {
-		_, err := NewWatch(dir, "n1", new(machine), nil)
+	testkit.ExpectOpenFileLimitError(t, func() error {
+		_, err := NewMonitor(dir, "n1", new(machine), nil)
 		return err
 	})
 }

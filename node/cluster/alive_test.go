@@ -30,7 +30,7 @@ func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	case err := <-answer:
 		free()
 		t.Fatalf("Alive returned %v, want it to block while a loop is stuck", err)
-	case <-time.After(5 * maintenance.ProgressInterval): // still blocked, as expected
+	case <-time.After(5 * maintenance.ProgressCheckInterval): // still blocked, as expected
 	}
 
 	free()
@@ -146,7 +146,7 @@ func (f *fleet) mustBeAlive() {
 
 // A node is alive even if its clock is suspect or differs from the majority's, because a restart would not fix the clock. A
 // replica is alive although it never votes or leads.
-func TestReplicasAndNodesWithWrongClockAreAlive(t *testing.T) {
+func TestLivenessCheckPassesDespiteWrongClock(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock), "r1": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })

@@ -42,7 +42,7 @@ func (r renaming) status(status registry.OrgStatus, head registry.OpID, key jws.
 
 func (r renaming) approvalBy(key jws.Signer, at time.Time) registry.Signed {
 	body := wire.Approval{Operation: string(r.update.Bytes()), Status: string(r.status(registry.OrgActive, r.update.Name, key, at))}
-	return rogue.Must(state.Parse(state.ApprovalRequest, rogue.Must(wire.Encode(body))))
+	return rogue.Must(state.Parse(state.ApprovalCommandType, rogue.Must(wire.Encode(body))))
 }
 
 func (r renaming) approval() registry.Signed { return r.approvalBy(accreditation(), time.Now()) }
@@ -132,7 +132,7 @@ func TestRefusedApprovalChangesNothing(t *testing.T) {
 
 // The approval passes its first validation while a conflicting write is still uncommitted. It must be rejected once that write
 // commits.
-func TestApprovalWaitsForWritesInFlight(t *testing.T) {
+func TestApprovalIsRevalidatedAfterConflictingWrite(t *testing.T) {
 	t.Parallel()
 	revocation := func(r renaming, _ *node) registry.Signed {
 		return rogue.Must(registry.ParseStatus(r.status(registry.OrgRevoked, r.head, accreditation(), time.Now())))
@@ -217,8 +217,8 @@ func TestApprovalIsAtomicAcrossLeaderCrash(t *testing.T) {
 }
 
 // An approval must stay in flight until it is committed, because that keeps its node from winning a later election
-// (TestNodeWithApprovalInFlightCannotWinElection).
-func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
+// (TestPendingApprovalPreventsNodeFromBecomingLeader).
+func TestUncommittedApprovalIsCountedAsPending(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		f := startClusterOn(t, 3, network, inMemory, nil)
@@ -248,7 +248,7 @@ func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
 
 // A node may stall between its last validation of an approval and Raft's append. It must not become leader again until that
 // approval has an outcome.
-func TestNodeWithApprovalInFlightCannotWinElection(t *testing.T) {
+func TestPendingApprovalPreventsNodeFromBecomingLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()

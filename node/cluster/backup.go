@@ -27,9 +27,9 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, e
 		return nil, err
 	}
 	if c.data.StateDir == nil {
-		return nil, fsm.ErrNoDir
+		return nil, fsm.ErrNoTransferDir
 	}
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, e
 
 	if err := c.checkHasData(); err != nil {
 		if hasEntries, _ := c.data.HasEntriesAfterBootstrap(); stale && hasEntries {
-			return nil, peerrpc.Unavailable("this node has no data yet in its state, but its Raft log has entries: " +
+			return nil, peerrpc.Unavailablef("this node has no data yet in its state, but its Raft log has entries: " +
 				"wait until it is ready or, if the majority is lost, keep them with dcann cluster recover")
 		}
 		return nil, err
@@ -56,7 +56,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, e
 // checkHasData returns an error if the state has no policy yet. The first policy names the country, and precedes all records.
 func (c *Cluster) checkHasData() error {
 	if c.data.State.Policy() == nil {
-		return peerrpc.Unavailable("this node has no data yet: wait until it is ready")
+		return peerrpc.Unavailablef("this node has no data yet: wait until it is ready")
 	}
 	return nil
 }
@@ -79,9 +79,9 @@ func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
 
 func (c *Cluster) incompleteBackupError(cause error) error {
 	if c.self.IsRemoved() {
-		return peerrpc.Unavailable("%v; back up a member instead, or take a stale backup of this node", c.self.RemovedError())
+		return peerrpc.Unavailablef("%v; back up a member instead, or take a stale backup of this node", c.self.RemovedError())
 	}
-	return peerrpc.Unavailable("this node cannot confirm that it has every acknowledged write, so its backup may lack some: "+
+	return peerrpc.Unavailablef("this node cannot confirm that it has every acknowledged write, so its backup may lack some: "+
 		"back up another node, or accept a stale backup (--stale): %v", cause)
 }
 

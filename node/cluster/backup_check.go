@@ -33,13 +33,13 @@ const backupCheckWait = 5 * time.Second
 const laterBackupsFile = "later-backups"
 
 var (
-	errComparing = peerrpc.Unavailable("this node is comparing its data with its backups: try again")
+	errComparing = peerrpc.Unavailablef("this node is comparing its data with its backups: try again")
 
-	errSoleVoterBehind = peerrpc.Unavailable(behindBackups + ", so it writes, proves and backs up nothing. " +
+	errSoleVoterBehind = peerrpc.Unavailablef(behindBackups + ", so it writes, proves and backs up nothing. " +
 		"If its disk was rolled back, stop it, and run dcann cluster reset and dcann restore. " +
 		"To lose those writes instead, run dcann cluster recover --ignore-backups. " + overruleAdvice)
 
-	errVoterBehind = peerrpc.Unavailable(behindBackups + ", so it does not vote until a leader has brought it up to date. " +
+	errVoterBehind = peerrpc.Unavailablef(behindBackups + ", so it does not vote until a leader has brought it up to date. " +
 		"If its disk was rolled back, start the other voters. If they are lost, run dcann cluster reset and dcann restore on each voter. " +
 		overruleAdvice)
 
@@ -71,10 +71,10 @@ func readLaterBackups(dir string) (later laterBackups) {
 	return later
 }
 
-// HasBackupHold reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data. It
+// IsBehindItsBackups reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data. It
 // returns false if an operator has lifted the hold. It cannot compare the backups with the node's last index instead, because
 // that index grows with each start and each check.
-func HasBackupHold(dir, timeline string) bool {
+func IsBehindItsBackups(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
 }
@@ -85,7 +85,7 @@ func HasBackupHold(dir, timeline string) bool {
 func CheckNoNewerBackups(dir, node string, names []string, runs *lastbackup.UptimeHistory) error {
 	last := runs.Last()
 	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == node && f.Last > last.Position }
-	if HasBackupHold(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(names, runs), isLater) {
+	if IsBehindItsBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(names, runs), isLater) {
 		return errWillBeBehind
 	}
 	return nil
@@ -181,9 +181,9 @@ func (c *Cluster) compareAtStart() {
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// HoldIfBackupsAreNewer puts a sole voter on hold if one of the named backup files is newer than its data. names are the files that
+// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than its data. names are the files that
 // a backup command has found, and that this node has no record of.
-func (c *Cluster) HoldIfBackupsAreNewer(names []string) {
+func (c *Cluster) PutOnHoldIfBehindBackups(names []string) {
 	if c.backupCheck.isBehind() {
 		return
 	}
@@ -236,9 +236,9 @@ func (c *Cluster) listBackups() []string {
 	// A voter with peers lists only its own backup files. Only files dated after its last entry can be ahead of its data.
 	var series string
 	if policy := c.data.State.Policy(); policy != nil && !c.backupCheck.wasSole {
-		series = backups.RegistrySeries(policy.Country, c.cfg.Name)
+		series = backups.RegistrySeriesName(policy.Country, c.cfg.Name)
 	}
-	since := c.data.State.LastTime().Time()
+	since := c.data.State.LastEntryTime().Time()
 	if now := time.Now(); since.After(now) {
 		since = now
 	}
@@ -260,8 +260,8 @@ func (c *Cluster) saveLaterBackups(later laterBackups) error {
 	return vfsutil.Replace(filepath.Join(c.cfg.Dir, laterBackupsFile), text, 0o600)
 }
 
-// CheckBackupHold returns an error while this node is on hold because its backups are newer than its data.
-func (c *Cluster) CheckBackupHold() error { return c.backupCheck.behind.Get() }
+// CheckNotBehindBackups returns an error while this node is on hold because its backups are newer than its data.
+func (c *Cluster) CheckNotBehindBackups() error { return c.backupCheck.behind.Get() }
 
 // overruleBackups lifts the hold. Later starts ignore the files that caused it.
 func (c *Cluster) overruleBackups() error {

@@ -64,7 +64,7 @@ func (f *backedUpFleet) backUp(name string, ahead uint64) {
 		f.t.Fatal(err)
 	}
 
-	file := fmt.Sprintf("changes-%s-%s-%s-1-%d-1.changes", backups.RegistrySeries(n.st.Policy().Country, name),
+	file := fmt.Sprintf("changes-%s-%s-%s-1-%d-1.changes", backups.RegistrySeriesName(n.st.Policy().Country, name),
 		time.Now().UTC().Format("20060102T150405Z"), timeline.ID, n.AppliedIndex()+ahead)
 	f.mu.Lock()
 	f.names = append(f.names, file)
@@ -118,7 +118,7 @@ func (f *backedUpFleet) rollBackUnseen() *passport {
 	return lost
 }
 
-func TestVoterBehindItsBackupsMustBeReadmitted(t *testing.T) {
+func TestRolledBackVoterIsDetectedFromBackups(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		lost := f.rollBackUnseen()
@@ -142,7 +142,7 @@ func TestVoterBehindItsBackupsMustBeReadmitted(t *testing.T) {
 }
 
 // Recover must not count a voter that is on hold towards a surviving majority, or the operator could not recover the registry.
-func TestVoterBehindItsBackupsDoesNotBlockRecovery(t *testing.T) {
+func TestRolledBackVoterDoesNotBlockRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		f.rollBackUnseen()
@@ -163,7 +163,7 @@ func (f *backedUpFleet) recoverNode(name string) {
 	}
 }
 
-func TestBackupCheckCanBeOverruledWithoutLeader(t *testing.T) {
+func TestRollbackCheckCanBeOverriddenWithoutLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		for _, s := range f.servers {
@@ -189,7 +189,7 @@ func TestBackupCheckCanBeOverruledWithoutLeader(t *testing.T) {
 
 // The leader has lost its majority, and has not noticed yet. It must not start demoting the voter that is on hold, or overruling
 // the hold would not restore the quorum.
-func TestBackupCheckCanBeOverruledAfterLeaderLosesQuorum(t *testing.T) {
+func TestRollbackCheckCanBeOverriddenAfterQuorumLoss(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		f.makeLeader("n1")
@@ -207,7 +207,7 @@ func TestBackupCheckCanBeOverruledAfterLeaderLosesQuorum(t *testing.T) {
 
 // In each case, a backup file is ahead of n2 or the backups cannot be listed, but n2 has not lost data. n2 and n3 must still
 // elect a leader without n1.
-func TestBackupCheckAcceptsIntactVoter(t *testing.T) {
+func TestRollbackCheckAcceptsIntactVoter(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(f *backedUpFleet){
 		"a shared bucket": func(f *backedUpFleet) {
@@ -218,7 +218,7 @@ func TestBackupCheckAcceptsIntactVoter(t *testing.T) {
 		},
 		"a drill while it ran": func(f *backedUpFleet) {
 			f.backUp("n2", 1000)
-			f.server("n2").node().HoldIfBackupsAreNewer(nil) // as each backup job does
+			f.server("n2").node().PutOnHoldIfBehindBackups(nil) // as each backup job does
 		},
 		"an unreachable bucket": func(f *backedUpFleet) {
 			f.setListError(errors.New("connection refused"))

@@ -18,20 +18,20 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// WriteChanges writes a change file (node/archive) to w, with the applied Raft entries that follow the index "after". term is the
+// WriteChangeFile writes a change file (node/archive) to w, with the applied Raft entries that follow the index "after". term is the
 // Raft term at that index, or 0 if the caller does not know it. If "after" is 0, the file has no entries, and only reports this
 // node's applied index.
 //
-// WriteChanges neither reads nor flushes the state's rows, and does not block compaction of the Raft log. A node that cannot
+// WriteChangeFile neither reads nor flushes the state's rows, and does not block compaction of the Raft log. A node that cannot
 // confirm that it is up to date writes the entries that it has, and marks the file as stale.
 //
-// If WriteChanges rejects the request, it does so before writing anything. The error's kind is NotFound if the Raft log does not
+// If WriteChangeFile rejects the request, it does so before writing anything. The error's kind is NotFound if the Raft log does not
 // continue from the given index and term. The caller then needs a full backup.
-func (c *Cluster) WriteChanges(ctx context.Context, w io.Writer, after, term uint64) error {
+func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, after, term uint64) error {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return err
 	}
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (c *Cluster) changesHeader() (h archive.ChangeFileHeader, _ error) {
 	}
 	if diverged {
 		return h, cause.NoLeader.Attach(
-			peerrpc.Unavailable("the registry has had no leader since its restore or recovery: wait until it is ready"))
+			peerrpc.Unavailablef("the registry has had no leader since its restore or recovery: wait until it is ready"))
 	}
 
 	for {
@@ -94,7 +94,7 @@ func (c *Cluster) changesHeader() (h archive.ChangeFileHeader, _ error) {
 // checkLogContinues checks that the Raft log holds all entries in h's range, and that the entry before them has the given term.
 func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangeFileHeader, term uint64) error {
 	if h.After > h.Index && h.Stale {
-		return peerrpc.Unavailable("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
+		return peerrpc.Unavailablef("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
 			h.Index, h.After)
 	}
 	if h.After > h.Index {

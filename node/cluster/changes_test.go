@@ -42,7 +42,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangeFileHeader
 	t.Helper()
 	var file bytes.Buffer
 	after, term := st.Applied()
-	if err := n.WriteChanges(timeoutContext(t), &file, after, term); err != nil {
+	if err := n.WriteChangeFile(timeoutContext(t), &file, after, term); err != nil {
 		t.Fatal(err)
 	}
 
@@ -94,7 +94,7 @@ func TestChangeFilesFromDifferentNodesReproduceState(t *testing.T) {
 	})
 }
 
-// WriteChanges writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
+// WriteChangeFile writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
 func TestWriteChangesRejectsUnknownStartPosition(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -117,7 +117,7 @@ func TestWriteChangesRejectsUnknownStartPosition(t *testing.T) {
 			{"beyond the end", index + 1000, term, registry.Conflict},
 		} {
 			var file bytes.Buffer
-			err := n.WriteChanges(timeoutContext(t), &file, c.after, c.term)
+			err := n.WriteChangeFile(timeoutContext(t), &file, c.after, c.term)
 			if !errors.Is(err, c.want) || file.Len() > 0 {
 				t.Errorf("%s: got %v after %d bytes, want %v before the first", c.name, err, file.Len(), c.want)
 			}
@@ -125,7 +125,7 @@ func TestWriteChangesRejectsUnknownStartPosition(t *testing.T) {
 	})
 }
 
-// Writes and Raft log compaction continue while the consumer of WriteChanges stalls after one byte.
+// Writes and Raft log compaction continue while the consumer of WriteChangeFile stalls after one byte.
 func TestWritesContinueWhileIncrementalBackupStalls(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -135,7 +135,7 @@ func TestWritesContinueWhileIncrementalBackupStalls(t *testing.T) {
 
 		r, w := io.Pipe()
 		ended := make(chan error, 1)
-		go func() { ended <- n.WriteChanges(t.Context(), w, after, 0) }()
+		go func() { ended <- n.WriteChangeFile(t.Context(), w, after, 0) }()
 		if _, err := r.Read(make([]byte, 1)); err != nil {
 			t.Fatal(err)
 		}

@@ -50,7 +50,7 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 		t.Fatal(err)
 	}
 
-	last, index := n.st.LastTime(), n.raft.LastIndex()
+	last, index := n.st.LastEntryTime(), n.raft.LastIndex()
 	for range 3 {
 		_, op := newPassportAhead(ahead)
 		if _, err := n.Submit(t.Context(), op); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
@@ -59,9 +59,9 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 		n.leadership.establish()
 	}
 
-	if n.st.LastTime() != last || n.raft.LastIndex() != index {
+	if n.st.LastEntryTime() != last || n.raft.LastIndex() != index {
 		t.Errorf("with a suspect clock, registry time went from %d to %d and the log from %d to %d, want no change",
-			last, n.st.LastTime(), index, n.raft.LastIndex())
+			last, n.st.LastEntryTime(), index, n.raft.LastIndex())
 	}
 	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 		t.Errorf("ready: got %v, want what to do about the clock", err)
@@ -115,7 +115,7 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 		for i := range 3 { // small NTP steps
 			machine.ahead.Add(int64(-3 * time.Second))
 			machine.asleep.Add(int64(2 * time.Minute))
-			n.clocks.Watch.NoteAgreesWithMajority()
+			n.clocks.Watch.RecordAgreementWithMajority()
 			if !n.canWrite(t, 40*day+time.Duration(i+1)*2*time.Minute) {
 				t.Errorf("a write was refused after small step %d", i)
 			}
@@ -134,7 +134,7 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 		for i := range 60 {
 			machine.ahead.Add(int64(time.Second / 5))
 			machine.asleep.Add(int64(every))
-			n.clocks.Watch.NoteAgreesWithMajority()
+			n.clocks.Watch.RecordAgreementWithMajority()
 			if !n.canWrite(t, time.Duration(i+1)*every) {
 				t.Fatalf("a write was refused after %v of small steps", time.Duration(i+1)*every)
 			}
@@ -266,7 +266,7 @@ func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 		}
 
 		// All clocks jump by a day. No node may write, although the clocks agree with each other.
-		before := leader.st.LastTime()
+		before := leader.st.LastEntryTime()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
 		}
@@ -280,7 +280,7 @@ func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 				err := s.node().Ready()
 				return err != nil && strings.Contains(err.Error(), "confirm-clock")
 			})
-			if s.node().st.LastTime() > before.Add(day/2) {
+			if s.node().st.LastEntryTime() > before.Add(day/2) {
 				t.Errorf("%s has a registry time made by a wrong clock", s.name)
 			}
 		}
@@ -313,7 +313,7 @@ func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 		clocks["n1"].ahead.Store(int64(time.Minute))
 		_, op = newPassport()
 		f.write("n2", op)
-		if f.leader("n1").st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
+		if f.leader("n1").st.LastEntryTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
 			t.Error("registry time followed a clock that was set")
 		}
 		testkit.Eventually(t, "n1 is not ready, and the leader tells why", func() bool {
@@ -344,7 +344,7 @@ func TestClockCorrectionAfterVMPauseIsAccepted(t *testing.T) {
 
 // Registry time can be ahead of the clock if an operator confirmed a wrong clock, or if an earlier release wrote entries with a
 // wrong clock. The node keeps accepting writes, logs that registry time is ahead, and logs again when the clock has caught up.
-func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
+func TestNodeWarnsIfClockIsBehindRegistryTime(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		var operator operatorMessages
@@ -367,8 +367,8 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 
 		confirm()
 		testkit.Eventually(t, "the node writes by the right clock", func() bool { return n.canWrite(t, 0) })
-		if n.RegistryTimeAhead() == 0 || n.Ready() != nil {
-			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.RegistryTimeAhead(), n.Ready())
+		if n.RegistryTimeAheadBy() == 0 || n.Ready() != nil {
+			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.RegistryTimeAheadBy(), n.Ready())
 		}
 		testkit.Eventually(t, "the node says that registry time is ahead", func() bool {
 			return operator.count(" ahead of the clock") == 1
@@ -377,8 +377,8 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		// An hour passes.
 		machine.asleep.Store(int64(time.Hour))
 		testkit.Eventually(t, "the node says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
-		if n.RegistryTimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
-			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.RegistryTimeAhead(), n.Ready())
+		if n.RegistryTimeAheadBy() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
+			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.RegistryTimeAheadBy(), n.Ready())
 		}
 		if times := operator.count(" ahead of the clock"); times != 2 { // the "not ahead" message matches too
 			t.Errorf("it said %d times that registry time is ahead, want once: %q", times, operator.all)
@@ -388,7 +388,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 
 // Writes continue when the machines are paused one after the other, and their clocks are corrected as they resume. If
 // each node kept distrusting its stepped clock, none would be left to write.
-func TestWritesContinueWhenMachinesArePausedInTurn(t *testing.T) {
+func TestWritesContinueAfterRollingVMPauses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}
 		f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })
@@ -429,7 +429,7 @@ func TestRegistryTimeFollowsClockUnderHeavyLoad(t *testing.T) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
-		if ahead := time.Until(n.st.LastTime().Time()); ahead > 20*time.Millisecond {
+		if ahead := time.Until(n.st.LastEntryTime().Time()); ahead > 20*time.Millisecond {
 			t.Errorf("registry time is %s ahead of the clock, want at most 20ms", ahead)
 		}
 	})

@@ -30,7 +30,7 @@ type Cluster struct {
 	life          *lifecycle.Lifetime
 	participation *lifecycle.RaftParticipation
 	raft          *lifecycle.Raft
-	transport     *transport.Unfiltered
+	transport     *transport.BaseTransport
 	data          *startup.Data
 	others        *startup.Peers
 	machine       *fsm.Machine
@@ -44,16 +44,16 @@ type Cluster struct {
 
 	// These parts run in the background.
 	reports       *report.Table
-	replication   *transport.Replication
+	replication   *transport.ReplicationTracker
 	recentMembers *transport.RecentMembers
 	clocks        *health.Clocks
 	health        *health.Monitor
 	transferWatch *handover.TransferWatchdog
 	handover      *handover.Coordinator
-	stepDown      *handover.StepDown
+	stepDown      *handover.StepDownController
 	candidacy     *handover.Candidacy
 	earlyElection *handover.EarlyElection
-	self          *membership.OwnStatus
+	self          *membership.OwnMembership
 	duplicates    *membership.DuplicateDetector
 	eligibility   *membership.VoterEligibility
 	changer       *membership.Changer
@@ -89,7 +89,7 @@ func (c *Cluster) Err() error { return c.life.Err() }
 func (c *Cluster) Fail(why error) { c.life.Fail(why) }
 
 // AppliedIndex returns the Raft index up to which all entries are visible in the state. The Dcann-Index header carries it.
-func (c *Cluster) AppliedIndex() uint64 { return c.machine.Applied() }
+func (c *Cluster) AppliedIndex() uint64 { return c.machine.AppliedIndex() }
 
 // Submit writes a signed object to the registry, waits until it is applied, and returns the result. Resubmitting an object
 // returns its original result. The Result's Err is nil whenever the error is nil. A follower forwards the original bytes to the
@@ -165,11 +165,11 @@ func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 	return c.changer.TransferLeadership(ctx, to)
 }
 
-// IsKnown reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
+// IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
 // so that it can learn of its removal, but its Raft messages and all its calls except "hello" are rejected. A node that a
 // recovery dropped is treated the same way, so that both sides can detect a split brain.
-func (c *Cluster) IsKnown(name string) bool {
-	return c.others.IsKnown(name) || c.others.RecoveryThatDropped(name) != nil
+func (c *Cluster) IsKnownNode(name string) bool {
+	return c.others.IsKnown(name) || c.others.FindRecoveryThatDroppedNode(name) != nil
 }
 
 // CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
@@ -180,7 +180,7 @@ func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckRepor
 	return c.comparer.Check(ctx, full)
 }
 
-// Scrub runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from the state,
+// ScrubErasedData runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from the state,
 // but its bytes remain on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's file, and compacts
 // the state. A follower that lacks these entries then needs a snapshot. Writes and reads continue.
 //
@@ -189,7 +189,7 @@ func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckRepor
 //
 // When the erasure is the last entry of the Raft log, only a leader can remove that entry. On any other node, Scrub fails until
 // another entry follows.
-func (c *Cluster) Scrub(ctx context.Context) error { return c.scrubber.ScrubNow(ctx) }
+func (c *Cluster) ScrubErasedData(ctx context.Context) error { return c.scrubber.ScrubNow(ctx) }
 
 // CheckDiskSpace returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are
 // rejected then.
@@ -209,14 +209,14 @@ func (c *Cluster) ClockReport() wire.ClockReport {
 		Node:  c.cfg.Name,
 		Time:  c.cfg.Clock.Now().UTC().Truncate(time.Millisecond),
 		Doubt: c.clocks.WarningText(),
-		Ahead: c.clocks.RegistryTimeAhead().Milliseconds(),
+		Ahead: c.clocks.RegistryTimeAheadBy().Milliseconds(),
 	}
 }
 
-// RegistryTimeAhead returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It returns 0 for a
+// RegistryTimeAheadBy returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It returns 0 for a
 // difference of up to MaxClockOffset, which is tolerated. A positive result means that this clock is wrong, or that an entry was
 // written with a wrong clock.
-func (c *Cluster) RegistryTimeAhead() time.Duration { return c.clocks.RegistryTimeAhead() }
+func (c *Cluster) RegistryTimeAheadBy() time.Duration { return c.clocks.RegistryTimeAheadBy() }
 
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
 // example because it was stepped, writes nothing until it gets this confirmation. The confirmation survives a restart, but does
@@ -232,7 +232,7 @@ func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 // WitnessObjections returns the witness objections that block the signing of the registry's log. A witness objects if it has cosigned a
 // checkpoint that the log does not extend. Only voters track objections.
 func (c *Cluster) WitnessObjections() []logsigner.Objection {
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return nil
 	}
@@ -247,10 +247,10 @@ func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigne
 // OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It returns
 // the errors of logsigner.Objections.Overrule.
 //
-// The special name wire.OverruleBackups instead lifts the hold that CheckBackupHold reports. That affects only this node, and
+// The special name wire.OverruleBackups instead lifts the hold that CheckNotBehindBackups reports. That affects only this node, and
 // needs no leader.
 func (c *Cluster) OverruleObjection(witness string) error {
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return err
 	}

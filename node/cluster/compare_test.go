@@ -103,7 +103,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 
 // If only two nodes are up and their states differ, there is no way to tell which is correct. Both keep running, and the operator
 // is warned.
-func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
+func TestDivergedNodesKeepRunningIfNoMajorityAgrees(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
 		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery, c.onEvent = time.Hour, messages.add })
@@ -291,7 +291,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}
 
-		n.quarantine.FailIfDamaged()
+		n.quarantine.StopIfStateIsDamaged()
 		if n.Err() != nil {
 			t.Errorf("the sole voter exited with %v, want it to keep running", n.Err())
 		}

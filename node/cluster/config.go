@@ -110,7 +110,7 @@ type Config struct {
 	FlushBytes    int64         `default:"16MiB" setting:"size"`
 
 	// ScrubEvery is the minimum time between two passes of the periodic erasure scrub, which removes erased data from the files.
-	// Raft entries younger than that stay in the Raft log, as far as LogBytes allows. If ScrubEvery is 0, only Cluster.Scrub
+	// Raft entries younger than that stay in the Raft log, as far as LogBytes allows. If ScrubEvery is 0, only Cluster.ScrubErasedData
 	// removes erased data.
 	ScrubEvery time.Duration
 
@@ -231,7 +231,7 @@ type Config struct {
 
 func (c Config) withDefaults() Config {
 	c = settingtag.WithDefaults(c)
-	c.QuorumWait = cmp.Or(c.QuorumWait, logsigner.QuorumWait)
+	c.QuorumWait = cmp.Or(c.QuorumWait, logsigner.QuorumTimeout)
 	c.BatchCommands = cmp.Or(c.BatchCommands, state.MaxCommands)
 	c.BatchBytes = cmp.Or(c.BatchBytes, state.MaxBatchBytes)
 

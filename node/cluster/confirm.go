@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-var errUnconfirmed = peerrpc.Unavailable("leadership was not confirmed by a majority: try again")
+var errUnconfirmed = peerrpc.Unavailablef("leadership was not confirmed by a majority: try again")
 
 type confirmReply struct {
 	Term uint64 `cbor:"1,keyasint"` // the voter's current term

@@ -88,7 +88,7 @@ func watchNets(names ...string) (nets map[string]*watchedNet, change func(name s
 
 // Linearizable reads share one confirm RPC to each voter, and never cancel it. Cancelling the RPC to the slower voter would close
 // its connection, and the leader would spend most of its time on TLS handshakes.
-func TestLeadershipChecksAreSharedAndNeverCancelled(t *testing.T) {
+func TestLinearizableReadsShareOneLeadershipCheck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		nets, change := watchNets("n1")
 		f := startCluster(t, 3, change)

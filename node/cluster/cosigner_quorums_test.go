@@ -41,11 +41,11 @@ func (ws *witnessGroup) delay(witness int, d time.Duration) {
 }
 
 func (ws *witnessGroup) hasAllQuorums(n *node) bool {
-	p := n.st.Log().Published()
+	p := n.st.Log().CurrentPublication()
 	return p != nil && ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, p.Checkpoint))
 }
 
-func TestOnlyFirstCheckpointWaitsForUnreachableAuditor(t *testing.T) {
+func TestUnreachableAuditorDelaysOnlyOneCheckpoint(t *testing.T) {
 	for name, c := range map[string]struct {
 		auditor    http.HandlerFunc
 		firstDelay time.Duration
@@ -58,14 +58,14 @@ func TestOnlyFirstCheckpointWaitsForUnreachableAuditor(t *testing.T) {
 				ws := newTwoQuorums(t)
 				f := startCluster(t, 3, func(_ string, c *Config) {
 					ws.configure(c)
-					c.QuorumWait = logsigner.QuorumWait
+					c.QuorumWait = logsigner.QuorumTimeout
 				})
 				mustPublishWithin := func(limit time.Duration) {
 					t.Helper()
 					n := f.leader()
 					began := time.Now()
 					ws.publishesWithQuorum(t, n)
-					signers := logsigner.Cosigners(ws.trust, n.st.Log().Published().Checkpoint)
+					signers := logsigner.Cosigners(ws.trust, n.st.Log().CurrentPublication().Checkpoint)
 					if took := time.Since(began); took > limit || !signers["w0"] {
 						t.Errorf("got the cosigners %v after %s, want the own witness within %s", signers, took, limit)
 					}
@@ -118,7 +118,7 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 
 // A new leader needs both quorums. If one were enough, a cloned registry could fork the log by signing with one quorum while the
 // original signs with the other.
-func TestNewLeaderCannotSignWithoutItsOwnWitnesses(t *testing.T) {
+func TestNewLeaderNeedsBothWitnessQuorumsToSign(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.servers[ownWitness].Fail(registry.Unavailable)
@@ -144,7 +144,7 @@ func TestNewLeaderCannotSignWithoutItsOwnWitnesses(t *testing.T) {
 
 // The registry's own witness may have lost its data together with the nodes. Only the auditor can then detect a fork, so a new
 // leader must wait for it.
-func TestSlowAuditorStillPreventsFork(t *testing.T) {
+func TestForkIsPreventedEvenIfAuditorIsSlow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.publishesWithQuorum(t, start(t, t.TempDir(), ws.configure))
@@ -154,7 +154,7 @@ func TestSlowAuditorStillPreventsFork(t *testing.T) {
 		second := &witnessGroup{keyModule: keyModule{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
 		n := start(t, t.TempDir(), func(c *Config) {
 			second.configure(c)
-			c.QuorumWait = logsigner.QuorumWait
+			c.QuorumWait = logsigner.QuorumTimeout
 		})
 		testkit.Eventually(t, "the auditor objects", func() bool { return len(n.WitnessObjections()) > 0 })
 		if second.signatures() > 0 {
@@ -163,12 +163,12 @@ func TestSlowAuditorStillPreventsFork(t *testing.T) {
 	})
 }
 
-func TestNewLeaderWaitsOnceForHungAuditor(t *testing.T) {
+func TestHungAuditorDelaysNewLeaderOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			ws.configure(c)
-			c.QuorumWait = logsigner.QuorumWait
+			c.QuorumWait = logsigner.QuorumTimeout
 		})
 		ws.publishesWithQuorum(t, f.leader())
 
@@ -183,7 +183,7 @@ func TestNewLeaderWaitsOnceForHungAuditor(t *testing.T) {
 	})
 }
 
-func TestLeaderStepsDownIfOnlyItCannotReachAuditor(t *testing.T) {
+func TestLeaderStepsDownWhenPartitionedFromAuditor(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		var cutOff atomic.Value

@@ -124,10 +124,10 @@ func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 	_, op := newPassport()
 	position := n.mustSubmit(t, op).Position
 	testkit.Eventually(t, "the write is published", func() bool {
-		p := n.st.Log().Published()
+		p := n.st.Log().CurrentPublication()
 		return p != nil && uint64(p.Size) > position
 	})
-	return ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
+	return ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, n.st.Log().CurrentPublication().Checkpoint))
 }
 
 // Two of five witnesses must cosign, and only two work. That is enough, also after a change of leader.
@@ -161,7 +161,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 
 		ws.publishesWithQuorum(t, n)
 		ws.servers[0].SetHandlerFunc(neverAnswers)
-		published := n.st.Log().Published().Size
+		published := n.st.Log().CurrentPublication().Size
 		signed := ws.signed.count()
 		testkit.Eventually(t, "seals take the place of those that wait", func() bool {
 			_, op := newPassport()
@@ -169,7 +169,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 			return ws.signed.count() > signed+1
 		})
-		if p := n.st.Log().Published(); p.Size != published {
+		if p := n.st.Log().CurrentPublication(); p.Size != published {
 			t.Errorf("a checkpoint was published while the witness was silent:\n%s", p.Note)
 		}
 
@@ -182,7 +182,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 }
 
 // After QuorumWait, a checkpoint is published without its cosignatures, and an event is logged.
-func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
+func TestCheckpointIsPublishedAfterWitnessesTimeOut(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
 		n := start(t, t.TempDir(), func(c *Config) {
@@ -193,7 +193,7 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 		ws.servers[0].SetHandlerFunc(neverAnswers)
 		if ws.publishesWithQuorum(t, n) || n.Status().UnwitnessedCheckpoints == 0 || ws.messages.count("published without") == 0 {
 			t.Errorf("want a checkpoint without quorum that is counted and reported, got the count %d and:\n%s",
-				n.Status().UnwitnessedCheckpoints, n.st.Log().Published().Note)
+				n.Status().UnwitnessedCheckpoints, n.st.Log().CurrentPublication().Note)
 		}
 	})
 }
@@ -216,7 +216,7 @@ func TestLeaderStopsWaitingForRemovedWitness(t *testing.T) {
 		testkit.Eventually(t, "the leader waits", func() bool { return ws.messages.count("does not cosign") > 0 })
 
 		trust.Store(nil)
-		testkit.Eventually(t, "the write is published", func() bool { return uint64(n.st.Log().Published().Size) > position })
+		testkit.Eventually(t, "the write is published", func() bool { return uint64(n.st.Log().CurrentPublication().Size) > position })
 	})
 }
 
@@ -229,7 +229,7 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		const warning = "the log is not published: the leader is waiting for a quorum of witnesses and auditors"
-		if got := n.PublishWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.TextWithDetails(got), "; w0: ") {
+		if got := n.PublicationWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.TextWithDetails(got), "; w0: ") {
 			t.Errorf("got the warnings %q, want %q with the witness's error as a detail", got, warning)
 		}
 		if ws.signatures() > 0 {
@@ -240,7 +240,7 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 		if !ws.publishesWithQuorum(t, n) {
 			t.Fatal("the checkpoint has no quorum, although the witness is back")
 		}
-		if got := n.PublishWarning(); got != nil {
+		if got := n.PublicationWarning(); got != nil {
 			t.Errorf("got the warnings %q after the witness is back, want none", got)
 		}
 

@@ -37,7 +37,7 @@ type simulation struct {
 	bug  bug        // the seeded bug, if any
 
 	passportPool passportPool
-	ledger       history.PositionChecker
+	ledger       history.LogPositionChecker
 	verified     []*subject // passports whose histories have been checked
 	begun        time.Time
 	background   sync.WaitGroup // operators' commands and extra clients

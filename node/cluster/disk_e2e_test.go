@@ -21,7 +21,7 @@ import (
 // smallDisk mounts a tmpfs of the given size, for example 64m.
 func smallDisk(t *testing.T, size string) string {
 	t.Helper()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	dir := filepath.Join(t.TempDir(), "disk")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -40,14 +40,14 @@ func smallDisk(t *testing.T, size string) string {
 // fillDisk fills the disk until only about the given number of bytes is free. The returned function frees the space again.
 func fillDisk(t *testing.T, dir string, left uint64) func() {
 	t.Helper()
-	space := health.NewFreeSpace(health.LocalDisk{}, dir, 0)
+	space := health.NewFreeSpaceGuard(health.LocalDisk{}, dir, 0)
 	f, err := os.Create(filepath.Join(dir, "ballast"))
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	block := make([]byte, 16<<10)
-	for space.Measure() > left {
+	for space.MeasureFreeBytes() > left {
 		if _, err := f.Write(block); err != nil {
 			break
 		}
@@ -265,7 +265,7 @@ func TestIdleNodeIsNotAliveWhileDiskHangs(t *testing.T) {
 	n.waitIdle(t)
 
 	// Opening a pipe for writing blocks until the pipe has a reader.
-	pipe := filepath.Join(n.cfg.Dir, health.ProbeFile)
+	pipe := filepath.Join(n.cfg.Dir, health.DiskProbeFileName)
 	if err := os.RemoveAll(pipe); err != nil {
 		t.Fatal(err)
 	}

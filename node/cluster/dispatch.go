@@ -68,16 +68,16 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 
 	// Comparing states and logs.
 	case peerrpc.MethodCheck:
-		return peerrpc.Respond(ctx, request, c.comparer.HandleCheck)
+		return peerrpc.Respond(ctx, request, c.comparer.HandleCheckRequest)
 	case peerrpc.MethodStateHash:
-		return peerrpc.Respond(ctx, request, c.hasher.HandleHash)
+		return peerrpc.Respond(ctx, request, c.hasher.HandleHashRequest)
 	case peerrpc.MethodStateDiffers:
 		return peerrpc.Respond(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.EmptyMessage, error) {
 			c.comparer.HandleStateMismatch(from, r)
 			return peerrpc.EmptyMessage{}, nil
 		})
 	case peerrpc.MethodLogRoot:
-		return peerrpc.Respond(ctx, request, c.publisher.HandleRoot)
+		return peerrpc.Respond(ctx, request, c.publisher.HandleRootRequest)
 	}
 	return nil, peerrpc.UnknownMethodError(method)
 }
@@ -95,13 +95,13 @@ func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startu
 
 	reply, err := c.duplicates.HandleHello(from, request)
 	reply.LeftBehind = leftBehind
-	reply.RolledBack = c.CheckBackupHold() != nil && !c.participation.HasStarted()
+	reply.RolledBack = c.CheckNotBehindBackups() != nil && !c.participation.HasStarted()
 	return reply, err
 }
 
 // isUnlistedFormerMember reports whether a recovery dropped the named node, and this node does not otherwise know it.
 func (c *Cluster) isUnlistedFormerMember(name string) bool {
-	return !c.others.IsKnown(name) && c.others.RecoveryThatDropped(name) != nil
+	return !c.others.IsKnown(name) && c.others.FindRecoveryThatDroppedNode(name) != nil
 }
 
 // mayCall reports whether the named node may call the method.
@@ -112,7 +112,7 @@ func (c *Cluster) mayCall(from, method string) bool {
 	case peerrpc.MethodAdmit:
 		return !c.isUnlistedFormerMember(from) // the reply tells a new node that an operator must add it
 	case peerrpc.MethodConfirmLeadership, peerrpc.MethodOfferSnapshot:
-		return c.others.Trusts(from) // the caller may be a leader that is not yet in this node's configuration
+		return c.others.IsPresumedMember(from) // the caller may be a leader that is not yet in this node's configuration
 	}
 	return startup.IsMember(c.raft.Members(), from)
 }

@@ -234,7 +234,7 @@ func TestFirewalledLeaderCausesAtMostOneLeaderChange(t *testing.T) {
 
 // An early election may depose a leader without its knowledge. That leader must not serve stale reads. n1 has a long lease, to
 // simulate a leader that notices its lease's expiry late.
-func TestEarlyElectionAllowsNoStaleRead(t *testing.T) {
+func TestEarlyElectionDoesNotCauseStaleReads(t *testing.T) {
 	longLease := func(name string, c *Config) {
 		if name == "n1" {
 			c.ElectionTimeout = MaxLeaseTimeout

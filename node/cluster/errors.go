@@ -26,7 +26,7 @@ var errOutcomeUnknown = &registry.Error{
 }
 
 // errCutOff is the error of a node that finds no leader because of a local network fault. Callers append the fault to its text.
-var errCutOff = cause.NoLeader.Attach(peerrpc.Unavailable("nothing was written, ask another node"))
+var errCutOff = cause.NoLeader.Attach(peerrpc.Unavailablef("nothing was written, ask another node"))
 
 // outcomeUnknownBecause adds a reason to errOutcomeUnknown. The reason comes first, so that its RetryAfter applies.
 func outcomeUnknownBecause(reason error) error {
@@ -37,7 +37,7 @@ func outcomeUnknownBecause(reason error) error {
 func diskError(reason error) error {
 	err := &registry.Error{
 		Kind:       registry.Unavailable,
-		Detail:     fmt.Sprintf("the registry's disk is full or fails (%s)", errtext.CauseOrLogHint(reason)),
+		Detail:     fmt.Sprintf("the registry's disk is full or fails (%s)", errtext.PublicCauseOrLogHint(reason)),
 		RetryAfter: health.DiskFullRetryAfter,
 		Cause:      cmp.Or(cause.Of(reason), cause.DiskError),
 	}

@@ -75,11 +75,11 @@ func (l *leadership) establish() {
 
 	l.current.Store(&lifecycle.LeaderTerm{Term: term})
 	l.hasLed.Store(true)
-	l.self.UpdateSoleVoter(l.hasLed.Load())
+	l.self.RefreshIsSoleVoter(l.hasLed.Load())
 }
 
 // awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is correct. With a
-// wrong clock, this node proposes nothing, and handover.StepDown looks for a healthier voter.
+// wrong clock, this node proposes nothing, and handover.StepDownController looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
 		if l.clocks.Warning(health.CheckAsLeader) != nil { // a local sign of a wrong clock, such as a step

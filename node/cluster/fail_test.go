@@ -53,7 +53,7 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 
 // A node whose Raft log hangs for longer than LogStall exits, so that another node can lead. A sole voter keeps running, and only
 // reports that it is not ready.
-func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
+func TestNodeExitsWhenRaftLogHangs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, alone := range []bool{true, false} {
 			n := start(t, t.TempDir(), func(c *Config) { c.LogStall = 40 * time.Millisecond })

@@ -43,7 +43,7 @@ type follower struct {
 	witnessProbe *publish.WitnessProbe
 	candidacy    *handover.Candidacy
 	election     *handover.EarlyElection
-	self         *membership.OwnStatus
+	self         *membership.OwnMembership
 	duplicates   *membership.DuplicateDetector
 	retention    *maintenance.RaftLogRetention
 	recent       *transport.RecentMembers
@@ -72,16 +72,16 @@ func (f *follower) tick() {
 	now := f.clocks.Instant()
 	f.countPause(now)
 
-	f.self.UpdateSoleVoter(f.leadership.hasLed.Load())
-	f.self.UpdateRemoved()
+	f.self.RefreshIsSoleVoter(f.leadership.hasLed.Load())
+	f.self.RefreshIsRemoved()
 	f.recent.Record(f.raft.Members())
-	f.freshness.recordApplied(f.machine.Applied())
+	f.freshness.recordApplied(f.machine.AppliedIndex())
 
 	leader := f.raft.LeaderName()
 	if leader != "" {
-		f.candidacy.RecordLeader(now)
+		f.candidacy.RecordLeaderSeen(now)
 	}
-	f.election.Watch(leader)
+	f.election.ShortenTimeoutIfLeaderIsGone(leader)
 	if leader == "" {
 		return
 	}

@@ -16,7 +16,7 @@ import (
 // n1 is recovered after a quorum loss, and n2 then joins it. The former members still have n2 in their configuration, so n2 must
 // drop their Raft messages, as n1 does. Otherwise they would learn n2's term, win an election with its vote, and overwrite its
 // entries.
-func TestNewNodeIgnoresMembersFromBeforeRecovery(t *testing.T) {
+func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var refused atomic.Bool
 		f := startCluster(t, 5, func(name string, c *Config) {
@@ -168,7 +168,7 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 
 			filter := n.newFormerMembers(tt.recovery)
 			rpc := raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}
-			if refused := filter.Refuse(rpc); refused != tt.refused {
+			if refused := filter.RejectIfForbidden(rpc); refused != tt.refused {
 				t.Errorf("%s: refused = %t, want %t", tt.name, refused, tt.refused)
 			}
 		}

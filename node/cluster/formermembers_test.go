@@ -173,7 +173,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 
 // n1 was recovered without n2 and n3. They come back with their old data, and are a majority of the former
 // members. They must not undo what n1 has acknowledged since.
-func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
+func TestRecoveredNodeIgnoresFormerMembers(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var disabledGuards []func(*wiring)
 		if guardOff {
@@ -217,7 +217,7 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 
 // A node was recovered without n2, and has not yet learned that n2 has rejoined. The table lists which AppendEntries requests the
 // node accepts from n2.
-func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
+func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for range 5 {
@@ -263,12 +263,12 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 				PrevLogTerm:  tt.term,
 				Entries:      tt.entries,
 			}
-			if sameHistory, retryAt := filter.SharesHistory(q); sameHistory != tt.sameHistory || retryAt != tt.retryAt {
+			if sameHistory, retryAt := filter.SenderHasRecoveryEntry(q); sameHistory != tt.sameHistory || retryAt != tt.retryAt {
 				t.Errorf("%s: %t, back to %d, want %t, %d", tt.name, sameHistory, retryAt, tt.sameHistory, tt.retryAt)
 			}
 
 			answer := make(chan raft.RPCResponse, 1)
-			refused := filter.Refuse(raft.RPC{Command: q, RespChan: answer})
+			refused := filter.RejectIfForbidden(raft.RPC{Command: q, RespChan: answer})
 			if refused == tt.sameHistory || refused != (len(answer) == 1) {
 				t.Errorf("%s: refused = %t with %d responses, want %t, and one response for a refusal", tt.name, refused, len(answer), !tt.sameHistory)
 			}
@@ -296,7 +296,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
-				refused := filter.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer})
+				refused := filter.RejectIfForbidden(raft.RPC{Command: q, Reader: stream, RespChan: answer})
 				if refused != (name == "n2") {
 					t.Errorf("%T from %s: refused = %t, want only n2 refused", q, name, refused)
 					continue
@@ -336,7 +336,7 @@ func (p fakeProbeLinks) Probe(context.Context, string, string, string, []byte) (
 
 // A former member that still has its data from before a recovery cannot join. If it could, its Raft messages would be accepted
 // again.
-func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
+func TestFormerMemberCannotRejoinWithOldData(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 

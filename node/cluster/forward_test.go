@@ -55,7 +55,7 @@ func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []s
 
 // A write on a follower arrives at the leader once, with the bytes that the client sent and with its
 // deadline.
-func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
+func TestFollowerForwardsWriteVerbatim(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		follower := f.server(f.followers(leader)[0]).node()
@@ -181,7 +181,7 @@ func TestForwardErrorDistinguishesDisconnectFromTimeout(t *testing.T) {
 }
 
 // Without a leader, writes and linearizable reads fail promptly, and tell the client when to retry.
-func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
+func TestNoLeaderErrorIncludesRetryDelay(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.LeaderWait = 300 * time.Millisecond })
 		f.waitSettled()

@@ -186,7 +186,7 @@ func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 
 // n1 is the only founder that is still a member. It receives the leader's messages, but cannot reach the leader. n1 must still
 // tell the other founders that the registry exists.
-func TestFounderTellsOtherFoundersOfExistingCluster(t *testing.T) {
+func TestWipedFoundersDiscoverExistingCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		f, passports, wipeFounders := replacedFounders(t, network, waitsBeforeFounding(true))
@@ -220,7 +220,7 @@ func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 
 // After a restore from a backup, a registry's history diverges from the writes that followed the backup. A replica that kept
 // those writes must exit, instead of serving a mixture of both histories.
-func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
+func TestDivergedReplicaExitsAfterClusterRestore(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		r1 := f.add("r1", true)

@@ -67,7 +67,7 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 
 // As free space falls further below the reserve (MinFree), the leader first rejects create operations, then status statements,
 // and finally stops sealing.
-func TestLeaderRejectsCreatesFirstAsDiskFills(t *testing.T) {
+func TestWritePrioritiesWhenDiskIsLow(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {

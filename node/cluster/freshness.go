@@ -22,7 +22,7 @@ import (
 type freshness struct {
 	life   *lifecycle.Lifetime
 	clocks *health.Clocks
-	self   *membership.OwnStatus
+	self   *membership.OwnMembership
 
 	// The state includes everything that the cluster acknowledged before asOf. asOf is nil until such a time is known.
 	asOf atomic.Pointer[health.Instant]

@@ -18,7 +18,7 @@ import (
 
 // One of three voters is down, and an unreachable fourth node joins. If the new node became a voter at once, only two of four
 // voters would be up, which is not a quorum.
-func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
+func TestAddingUnreachableNodeDoesNotBreakQuorum(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()

@@ -14,7 +14,7 @@ import (
 
 // A leader is writing an entry when it hears from a leader of the next term. If the old leader adopted that term at once, it
 // would continue as if it had been elected in that term. So it finishes the write first, and then becomes a follower.
-func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
+func TestLeaderFinishesAppendBeforeAdoptingNewerTerm(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			longTimeouts(name, c)

@@ -175,7 +175,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 
 // The leader sends TimeoutNow to its successor and gets no response. Raft rejects writes for as long as the transfer is pending.
 // The leader must detect this even when no client writes, and exit.
-func TestLeaderExitsWhenTransferHangs(t *testing.T) {
+func TestLeaderExitsWhenLeadershipTransferHangs(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
 		var answer gate
@@ -245,7 +245,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 			p, op := newPassport()
 			f.write(s.name, op)
 			f.mustHavePassports(s.name, p)
-			if s.node().st.LastTime() > registry.MillisOf(time.Now().Add(ahead/2)) {
+			if s.node().st.LastEntryTime() > registry.MillisOf(time.Now().Add(ahead/2)) {
 				jumped = true
 			}
 		}

@@ -169,7 +169,7 @@ func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 
 // A leader's process is paused, while another node is elected and acknowledges a write. The old leader then resumes one component
 // at a time, Raft last. It must never understate its staleness.
-func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
+func TestPausedLeaderDoesNotUnderstateStaleness(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) { applyIf(guardOff, skipLeaderConfirmation)(c) })
 		f.waitSettled()

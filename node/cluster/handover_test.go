@@ -12,7 +12,7 @@ import (
 )
 
 // A series of failed transfers must not be mistaken for a single hung transfer, which would make the leader exit.
-func TestFailedTransfersDoNotStopLeader(t *testing.T) {
+func TestLeaderSurvivesFailedLeadershipTransfers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var lost atomic.Bool
@@ -53,7 +53,7 @@ func TestLeadershipTransferToStoppedNodeIsRejected(t *testing.T) {
 
 // A transfer to a node that cannot store entries is refused, even when it is repeated, and the leader keeps accepting writes. If
 // the second transfer reached Raft, it would hang and make the leader exit.
-func TestTransferToLaggingNodeIsRefused(t *testing.T) {
+func TestLeadershipTransferToLaggingNodeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
@@ -72,7 +72,7 @@ func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 
 // A transfer to a node that has just restarted succeeds, although Raft's backoff can delay replication to it by up to
 // 10 s.
-func TestTransferToJustRestartedNodeSucceeds(t *testing.T) {
+func TestLeadershipTransferToRestartedNodeSucceeds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
@@ -89,7 +89,7 @@ func TestTransferToJustRestartedNodeSucceeds(t *testing.T) {
 
 // A transfer without a target chooses a live node. Raft would choose by the length of the log alone, and so could pick
 // a dead one.
-func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
+func TestLeadershipTransferChoosesLiveSuccessor(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n3 := f.makeLeader("n3")
@@ -104,7 +104,7 @@ func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 
 // The successor never responds, and the transport's timeout is longer than TransferStall. The transfer must fail early enough for
 // the leader to keep running and accept writes.
-func TestTransferToUnresponsiveNodeDoesNotStopLeader(t *testing.T) {
+func TestLeadershipTransferToUnresponsiveNodeTimesOut(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.onRPC = func(_, _, rpc string) error {

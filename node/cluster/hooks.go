@@ -21,7 +21,7 @@ func (h storageHooks) DurableIndex() (uint64, error) { return h.c.data.State.Dur
 
 // Committed implements raftlog.Node. Raft's commit index is usually ahead of the applied index, but is 0 right after a start.
 func (h storageHooks) Committed() uint64 {
-	applied := h.c.machine.Applied()
+	applied := h.c.machine.AppliedIndex()
 	if !h.c.raft.HasStarted() {
 		return applied
 	}
@@ -33,9 +33,9 @@ func (h storageHooks) Committed() uint64 {
 // reopened.
 func (h storageHooks) HeldByState() (index uint64, running bool) {
 	if !h.c.raft.HasStarted() {
-		return h.c.machine.Applied(), false
+		return h.c.machine.AppliedIndex(), false
 	}
-	return max(h.c.raft.AppliedIndex(), h.c.machine.Applied()), true
+	return max(h.c.raft.AppliedIndex(), h.c.machine.AppliedIndex()), true
 }
 
 func (h storageHooks) Term() (uint64, error) { return h.c.data.Log.GetUint64(raftlog.KeyCurrentTerm) }
@@ -43,7 +43,7 @@ func (h storageHooks) Term() (uint64, error) { return h.c.data.Log.GetUint64(raf
 // Fail implements fsm.Node. If the cause is a damaged state file, the node fails with an error that names the file.
 func (h storageHooks) Fail(why error) {
 	if h.c.raft.HasStarted() {
-		if failed := h.c.quarantine.FailIfDamaged(); failed {
+		if failed := h.c.quarantine.StopIfStateIsDamaged(); failed {
 			return
 		}
 	}
@@ -68,7 +68,7 @@ func (h storageHooks) stopAfterReply() {
 	}
 
 	// Raft's main loop answers VerifyLeader only after it has finished the installation.
-	err := life.Await(context.Background(), h.c.raft.VerifyLeader())
+	err := life.AwaitFuture(context.Background(), h.c.raft.VerifyLeader())
 	if err != raft.ErrRaftShutdown {
 		life.Sleep(snapshotReplyDelay)
 	}

@@ -207,7 +207,7 @@ func TestStartupRejectsAnotherRegistrysDataDir(t *testing.T) {
 
 // A data directory from an earlier release has no identity stamp. The first start stamps it with this node's name, after which no
 // other node can use it.
-func TestFirstNodeClaimsLegacyDataDir(t *testing.T) {
+func TestLegacyDataDirIsStampedWithNodeName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {

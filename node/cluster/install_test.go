@@ -331,7 +331,7 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 // receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. So the filter compares
 // PrevLogEntry with the state's last applied entry instead. On a match it sets PrevLogEntry to 0, which disables Raft's own
 // check. Match or not, it caps the request's commit index at the original PrevLogEntry.
-func TestAppendEntriesIsMatchedAgainstLastAppliedEntry(t *testing.T) {
+func TestAppendEntriesConsistencyCheckAfterLogTruncation(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })

@@ -126,7 +126,7 @@ func (n *node) eraseForEver() error {
 
 		fmt.Println("gone", p.id, "-", n.AppliedIndex())
 		for range 3 {
-			if err := n.Scrub(context.Background()); err != nil {
+			if err := n.ScrubErasedData(context.Background()); err != nil {
 				return err
 			}
 			_ = n.data.SetScrubbedIndex(0) // forces the next Scrub to do real work, which the kill may interrupt
@@ -192,7 +192,7 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	p := proc.Start(t, cmd)
 
 	// Kill the child shortly after its first erasure, so that it is likely to be in an erasure scrub.
-	if err := p.Await(t.Context(), testkit.Condition("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
+	if err := p.AwaitCondition(t.Context(), testkit.ErrorUnless("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(rand.N(300 * time.Millisecond))

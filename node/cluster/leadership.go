@@ -32,7 +32,7 @@ type leadership struct {
 	others        *startup.Peers
 	clocks        *health.Clocks
 	reports       *report.Table
-	self          *membership.OwnStatus
+	self          *membership.OwnMembership
 	transferWatch *handover.TransferWatchdog
 
 	current    atomic.Pointer[lifecycle.LeaderTerm] // set while this node may propose
@@ -81,7 +81,7 @@ func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uin
 	}
 
 	future := l.raft.Apply(entry, l.cfg.ProposeTimeout)
-	if err := l.life.Await(ctx, future); err != nil {
+	if err := l.life.AwaitFuture(ctx, future); err != nil {
 		return 0, l.applyFailed(err)
 	}
 
@@ -98,7 +98,7 @@ func (l *leadership) applyFailed(err error) error {
 		l.transferWatch.RecordPossibleHang()
 	}
 
-	if lifecycle.IsEntryNeverAppended(err) {
+	if lifecycle.IsDefinitelyNotAppended(err) {
 		return l.Explain(peerrpc.ErrNoLeader)
 	}
 	return l.Explain(errOutcomeUnknown)
@@ -223,6 +223,6 @@ func (l *leadership) explainNoLeader(err error) error {
 	if l.raft.LeaderName() != "" {
 		return err
 	}
-	return cause.NoLeader.Attach(peerrpc.Unavailable("node %s sees no leader: a majority of the voters must be running and "+
+	return cause.NoLeader.Attach(peerrpc.Unavailablef("node %s sees no leader: a majority of the voters must be running and "+
 		"connected; nothing was written, try again", l.cfg.Name))
 }

@@ -23,7 +23,7 @@ func (n *node) growLog(t *testing.T, size int64) {
 		t.Fatal(err)
 	}
 
-	for n.data.Log.Bytes() <= size {
+	for n.data.Log.SizeBytes() <= size {
 		if err := n.raft.Apply(data, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +61,7 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 }
 
 // The Raft log keeps the entries that follow a snapshot until the snapshot's receiver has fetched them, even if the log exceeds
-// LogBytes. A larger limit, LogLimitFactorDuringSnapshot times LogBytes, still applies.
+// LogBytes. A larger limit, RaftLogSizeFactorWhileSendingSnapshot times LogBytes, still applies.
 func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
@@ -84,13 +84,13 @@ func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 
 		mustCut := func(when string) {
 			t.Helper()
-			testkit.Eventually(t, when+" the log is truncated", func() bool { return n.data.Log.Bytes() <= limit })
+			testkit.Eventually(t, when+" the log is truncated", func() bool { return n.data.Log.SizeBytes() <= limit })
 			n.mustHaveNoLogGap(t)
 		}
 		mustKeep("while a snapshot is open")
 
 		// The larger limit applies although the snapshot is still open.
-		n.growLog(t, maintenance.LogLimitFactorDuringSnapshot*limit)
+		n.growLog(t, maintenance.RaftLogSizeFactorWhileSendingSnapshot*limit)
 		mustCut("beyond the larger limit")
 
 		// After the snapshot is closed, the log is kept for the time set by KeepRaftLogFor.

@@ -76,7 +76,7 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 
 // The Raft configuration decides whether a node is a voter, not the node's settings. A voter that is configured as a replica
 // still appears as a voter in the overview, and refuses to start.
-func TestVoterDoesNotStartAsReplica(t *testing.T) {
+func TestVoterRefusesToStartIfConfiguredAsReplica(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		s := f.add("n2", false)
@@ -224,7 +224,7 @@ func TestRemoveMemberRequiresLiveMajority(t *testing.T) {
 }
 
 // A dead voter is removed only if three voters remain. A dead replica is not removed.
-func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
+func TestAutoRemovalKeepsAtLeastThreeVoters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, func(_ string, c *Config) { c.RemoveDeadAfter = 3 * time.Second })
 		r := f.add("r1", true)
@@ -270,7 +270,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 }
 
 // Every node serves the leader's overview of all members.
-func TestEveryNodeServesLeadersOverview(t *testing.T) {
+func TestClusterOverviewIsAvailableOnEveryNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.Version = "v9" })
 		leader := f.waitSettled()
@@ -302,7 +302,7 @@ func TestEveryNodeServesLeadersOverview(t *testing.T) {
 }
 
 // When n1 leads again, its overview must omit the report that n2 sent during n1's first term.
-func TestOverviewOmitsReportsOfEarlierTerms(t *testing.T) {
+func TestClusterOverviewOmitsStaleMemberReports(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		first := f.makeLeader("n1")
@@ -326,7 +326,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 			testkit.Eventually(t, fmt.Sprint("lost: ", names), func() bool {
 				total, lost := n1.UnreachableVoters()
 				slices.Sort(lost)
-				return total == 3 && slices.Equal(lost, names) && n1.Leaderless() == leaderless
+				return total == 3 && slices.Equal(lost, names) && n1.IsLeaderless() == leaderless
 			})
 		}
 
@@ -410,7 +410,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 
 // Joining an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
 // one relies on this before going on to the next disk.
-func TestRepeatedJoinRequiresLiveMember(t *testing.T) {
+func TestReaddingMemberFailsWhileMemberIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 1)

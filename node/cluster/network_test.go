@@ -494,7 +494,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 
 // A call with an unknown method, as from a newer release, is an error. It must not be handled as another method whose
 // request has the same shape.
-func TestUnknownCallMethodIsRejected(t *testing.T) {
+func TestUnknownRPCMethodIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
 		request, err := peerrpc.Encode(maintenance.HashRequest{})

@@ -44,7 +44,7 @@ func (n *node) growLogPast(t *testing.T, size int64) {
 
 // A node is started from an old copy of its data, after its witness has cosigned a longer log. The node must not sign a fork,
 // even if the witness reports only the log's size, has an outdated monitoring page, or is down at first.
-func TestRolledBackNodeSignsNoFork(t *testing.T) {
+func TestRolledBackNodeDoesNotForkLog(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"no page", "the page lags", "all files are lost", "away at first"} {
 		runInBubble(t, name, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 			// Publish a checkpoint, and copy the node's files to the directory "old".
 			n := start(t, dir, ws.configure)
 			ws.publishesWithQuorum(t, n)
-			page := n.st.Log().Published().Note
+			page := n.st.Log().CurrentPublication().Note
 			if err := n.close(); err != nil {
 				t.Fatal(err)
 			}
@@ -67,9 +67,9 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 
 			// Publish more. The rollback will lose this part of the log.
 			n = start(t, dir, ws.configure)
-			n.growLogPast(t, n.st.Log().Published().Size+10)
+			n.growLogPast(t, n.st.Log().CurrentPublication().Size+10)
 			ws.publishesWithQuorum(t, n)
-			lostSize := n.st.Log().Published().Size
+			lostSize := n.st.Log().CurrentPublication().Size
 			if err := n.close(); err != nil {
 				t.Fatal(err)
 			}
@@ -130,9 +130,9 @@ func TestPublishingStopsWhenWitnessRejectsConsistencyProof(t *testing.T) {
 		})))
 
 		n = n.restart(t, ws.configure)
-		published := n.st.Log().Published().Size
+		published := n.st.Log().CurrentPublication().Size
 		n.growLogPast(t, published)
-		if p := n.st.Log().Published(); p.Size != published || len(n.WitnessObjections()) != 1 {
+		if p := n.st.Log().CurrentPublication(); p.Size != published || len(n.WitnessObjections()) != 1 {
 			t.Errorf("want one objection and no new checkpoint, got %v and:\n%s", n.WitnessObjections(), p.Note)
 		}
 	})
@@ -140,7 +140,7 @@ func TestPublishingStopsWhenWitnessRejectsConsistencyProof(t *testing.T) {
 
 // A witness that has seen a checkpoint which the log lacks raises an objection. No leader may then sign checkpoints until the
 // operator overrules the objection.
-func TestWitnessObjectionPreventsSigningUntilOverruled(t *testing.T) {
+func TestLeaderStopsSigningAfterWitnessReportsConflict(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1) // the witnesses w0 and w1, and a quorum of one
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
@@ -186,7 +186,7 @@ func TestWitnessObjectionPreventsSigningUntilOverruled(t *testing.T) {
 
 // An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness stops publishing
 // again. The loop's second iteration tests that.
-func TestOverrulingExpiresWhenWitnessCosignsAgain(t *testing.T) {
+func TestOperatorOverrideExpiresWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
@@ -219,7 +219,7 @@ func TestOverrulingExpiresWhenWitnessCosignsAgain(t *testing.T) {
 }
 
 // All three nodes are rolled back to old copies of their data while the witness is down. No leader signs the new history.
-func TestRolledBackClusterSignsNoFork(t *testing.T) {
+func TestRolledBackClusterDoesNotForkLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
 		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { ws.configure(c) })

@@ -35,7 +35,7 @@ func TestWriteOutcomeIsUnknownIfNodeFails(t *testing.T) {
 				tc.strike(t, n)
 
 				// Followers of every release resend a write only if the leader's error has NoLeader set.
-				if p := peerrpc.ProblemOf(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NoLeader {
+				if p := peerrpc.NewWireError(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NoLeader {
 					t.Errorf("the proposed write: got %+v, want an unknown outcome", p)
 				}
 

@@ -20,7 +20,7 @@ import (
 
 // Overview returns the leader's view of all members' status. If no leader responds, it returns this node's own view.
 func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return wire.Overview{}, err
 	}
@@ -31,7 +31,7 @@ func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 // LocalOverview is like Overview, but does not contact another node. On a leader it includes every member's report. On any other
 // node it includes only that node's own status.
 func (c *Cluster) LocalOverview() wire.Overview {
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return wire.Overview{Node: c.cfg.Name}
 	}
@@ -60,13 +60,13 @@ func (c *Cluster) localOverview() wire.Overview {
 		Node:           c.cfg.Name,
 		Leader:         c.raft.LeaderName(),
 		Term:           c.raft.CurrentTerm(),
-		Commit:         max(c.raft.CommitIndex(), c.machine.Applied()),
+		Commit:         max(c.raft.CommitIndex(), c.machine.AppliedIndex()),
 		ClusterVersion: c.data.State.ClusterVersion(),
 		HealthFaults:   make(map[string][]wire.HealthFault),
 		Removed:        c.self.IsRemoved(),
 	}
 
-	behind := c.CheckBackupHold()
+	behind := c.CheckNotBehindBackups()
 	if behind != nil {
 		overview.Warnings = append(overview.Warnings, behind.Error())
 	}

@@ -77,16 +77,16 @@ func (c *Cluster) UnreachableVoters() (total int, lost []string) {
 
 	voters := startup.VoterNames(c.raft.Members())
 	for _, name := range voters {
-		if lasted, err := c.others.Outage(name); err != nil && lasted >= minimum {
+		if lasted, err := c.others.OutageDuration(name); err != nil && lasted >= minimum {
 			lost = append(lost, name)
 		}
 	}
 	return len(voters), lost
 }
 
-// Leaderless reports whether this node has been without a leader for longer than an election normally takes, or ever since it
+// IsLeaderless reports whether this node has been without a leader for longer than an election normally takes, or ever since it
 // started.
-func (c *Cluster) Leaderless() bool {
+func (c *Cluster) IsLeaderless() bool {
 	return c.raft.LeaderName() == "" && c.freshness.checkBounded() != nil
 }
 
@@ -102,7 +102,7 @@ func (c *Cluster) LeftBehind() bool { return c.others.LeftBehind() }
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {
 	var unreached errtext.List
 	for _, name := range names {
-		if lasted, err := c.others.Outage(name); err != nil && lasted >= minimum {
+		if lasted, err := c.others.OutageDuration(name); err != nil && lasted >= minimum {
 			unreached.Add(name, err)
 		}
 	}
@@ -122,7 +122,7 @@ func describeUnreached(nodes *errtext.List) string {
 // Config.ReportWait, so that a single slow reply is not reported.
 func (c *Cluster) addOutages(overview *wire.Overview) {
 	for i, node := range overview.Nodes {
-		lasted, err := c.others.Outage(node.Name)
+		lasted, err := c.others.OutageDuration(node.Name)
 		passing := node.Healthy && lasted < c.cfg.ReportWait
 		if err == nil || passing || node.Unreachable != "" {
 			continue

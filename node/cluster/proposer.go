@@ -129,7 +129,7 @@ func (p *proposer) awaitCommands() {
 // time is at least a millisecond after that of the entry before. So more than a thousand entries a second would push registry
 // time ever further ahead. The pause is at most a millisecond for each of the entries that were just sent.
 func (p *proposer) keepPaceWithClock(entries int) {
-	ahead := p.state.LastTime() - p.clocks.Now()
+	ahead := p.state.LastEntryTime() - p.clocks.Now()
 	if ahead > 0 {
 		pause := min(int64(ahead), int64(entries))
 		time.Sleep(time.Duration(pause) * time.Millisecond)
@@ -210,7 +210,7 @@ func (p *proposer) send(proposals []proposal) int {
 func (p *proposer) finish(entries []*proposedEntry) {
 	errs := make([]error, len(entries))
 	for i, e := range entries {
-		errs[i] = p.life.Await(context.Background(), e.future)
+		errs[i] = p.life.AwaitFuture(context.Background(), e.future)
 	}
 	p.freeSlot()
 

@@ -52,7 +52,7 @@ func encodeEntries(store *state.Store, now registry.Millis, batch []proposal) ([
 		}
 		_, _ = rand.Read(content.Seed[:]) // never fails
 
-		data, err := store.EncodeAndCache(&content)
+		data, err := store.EncodeAndCacheBatch(&content)
 		if err != nil {
 			return nil, fmt.Errorf("cannot encode a batch of %d commands: %w", len(part), err)
 		}

@@ -46,10 +46,10 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes have published the journal", func() bool {
 		st := f.waitSettled().st
-		p = st.Log().Published()
+		p = st.Log().CurrentPublication()
 		return p != nil && uint64(p.Size) == st.NextPosition() && !slices.ContainsFunc(f.servers, func(s *server) bool {
 			n := s.node()
-			return n != nil && (n.st.Log().Published() == nil || n.st.Log().Published().Note != p.Note)
+			return n != nil && (n.st.Log().CurrentPublication() == nil || n.st.Log().CurrentPublication().Note != p.Note)
 		})
 	})
 	return p
@@ -109,7 +109,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 		n.waitIdle(t)
 		m.off.Store(false)
 		testkit.Eventually(t, "the operator is told of the end", func() bool { return messages.count("published again") > 0 })
-		if p := n.st.Log().Published(); uint64(p.Size) <= position {
+		if p := n.st.Log().CurrentPublication(); uint64(p.Size) <= position {
 			t.Errorf("the published size is %d, want more than %d", p.Size, position)
 		}
 

@@ -38,7 +38,7 @@ func (c *Cluster) logReachability() {
 // current one. For a reachable member, the message is "".
 func (c *Cluster) logMember(member raft.Server, logged string) string {
 	name := string(member.ID)
-	lasted, err := c.others.Outage(name)
+	lasted, err := c.others.OutageDuration(name)
 	switch {
 	case err != nil && lasted < c.cfg.ReportWait:
 		return logged // the outage is too short to report

@@ -82,7 +82,7 @@ func TestRemovalIsNotLoggedAsNetworkFault(t *testing.T) {
 
 // The members' settings still list a removed founder, so they accept its connections and reject only its Raft messages. They log
 // this at INFO, and warn only if the messages continue.
-func TestMembersWarnIfRemovedFounderKeepsCalling(t *testing.T) {
+func TestRepeatedRPCsFromRemovedFounderCauseWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitAllUp()

@@ -37,7 +37,7 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 
 // Linearizable reads share a round in which the leader confirms its leadership. A read must not join a round that has begun,
 // because that confirmation may be older than the read.
-func TestReadDoesNotReuseRunningLeadershipCheck(t *testing.T) {
+func TestReadDoesNotJoinLeadershipCheckInProgress(t *testing.T) {
 	t.Parallel()
 	r := newReadRounds()
 	first, second := r.join(), r.join()
@@ -141,7 +141,7 @@ func TestLeaderWithStaleTermRejectsWritesAndLinearizableReads(t *testing.T) {
 
 // The cluster must settle, and so serve bounded reads, with the longest allowed lease. With a longer lease, no node would ever
 // serve them.
-func TestBoundedReadsWorkWithLongestLease(t *testing.T) {
+func TestBoundedReadsSucceedWithMaxLeaseTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.ElectionTimeout = MaxLeaseTimeout

@@ -66,7 +66,7 @@ func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, err
 	case <-round.done:
 		return round.index, round.err
 	case <-ctx.Done():
-		return 0, cause.Timeout.Attach(peerrpc.Unavailable("leadership was not confirmed in time"))
+		return 0, cause.Timeout.Attach(peerrpc.Unavailablef("leadership was not confirmed in time"))
 	case <-r.life.Closing():
 		return 0, lifecycle.ErrClosing
 	}
@@ -74,17 +74,17 @@ func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, err
 
 // WaitIndex returns nil once this node has applied the entry at index.
 func (r *reads) WaitIndex(ctx context.Context, index uint64) error {
-	err := r.machine.Wait(ctx, r.life.Closing(), index)
+	err := r.machine.WaitUntilApplied(ctx, r.life.Closing(), index)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, fsm.ErrClosed):
 		return lifecycle.ErrClosing
 	case errors.Is(err, context.Canceled):
-		return peerrpc.Unavailable("the wait for index %d was given up", index)
+		return peerrpc.Unavailablef("the wait for index %d was given up", index)
 	}
-	return cause.Timeout.Attach(peerrpc.Unavailable("this node has applied index %d: expected %d, which did not come in time",
-		r.machine.Applied(), index))
+	return cause.Timeout.Attach(peerrpc.Unavailablef("this node has applied index %d: expected %d, which did not come in time",
+		r.machine.AppliedIndex(), index))
 }
 
 // serveRounds runs one round after another, until the node closes. findIndex returns the read index of a round.

@@ -93,7 +93,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 				f.write("n2", op)
 				f.mustHavePassports("n1", p)
 
-				jumped := n1.st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute))
+				jumped := n1.st.LastEntryTime() > registry.MillisOf(time.Now().Add(time.Minute))
 				if wrong := jumped || refused; wrong != guardOff {
 					t.Errorf("registry time jumped: %t, a valid operation was refused: got %t, want either exactly when the guard is off", jumped, refused)
 				}
@@ -104,7 +104,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 
 // A node that had a wrong clock as the leader must stop blaming the clock once it is corrected. Otherwise every later write that
 // fails for lack of a leader would report the wrong cause.
-func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
+func TestClockErrorIsClearedAfterClockCorrection(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var transfersLost atomic.Bool

@@ -65,7 +65,7 @@ func longTimeouts(_ string, c *Config) {
 
 // A wiped voter is readmitted only after its demotion to non-voter is committed. Otherwise the next leader might miss the
 // demotion, and count the votes of a node that has lost entries it acknowledged.
-func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
+func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
@@ -98,7 +98,7 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 
 // Progress reports that a member sent before it was wiped must not count toward its promotion. They would make it a voter again
 // before it has caught up.
-func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
+func TestPromotionIgnoresProgressReportedBeforeWipe(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
@@ -118,7 +118,7 @@ func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 }
 
 // Dead voters are removed automatically, as long as three voters remain. A dead replica is never removed.
-func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
+func TestAutoRemovalOfSeveralDeadVoters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const dead = 2 * time.Second
 		f := startCluster(t, 5, func(_ string, c *Config) { c.RemoveDeadAfter = dead })

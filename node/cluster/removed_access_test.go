@@ -82,15 +82,15 @@ func TestHelloRepliesFromRemovedFounderAreIgnored(t *testing.T) {
 			if hellos.Load() == 0 {
 				t.Fatal("precondition not met: n3 got no hello")
 			}
-			if err := n1.Err(); err != nil || n1.others.Trusts("n3") {
-				t.Errorf("n1 has the error %v, and trusts n3: %t; want neither", err, n1.others.Trusts("n3"))
+			if err := n1.Err(); err != nil || n1.others.IsPresumedMember("n3") {
+				t.Errorf("n1 has the error %v, and trusts n3: %t; want neither", err, n1.others.IsPresumedMember("n3"))
 			}
 		})
 	}
 }
 
 // n4 misses the removal of n3, and still lists n3 as a voter. Its hello reply must not make n1 trust n3 again.
-func TestRemovedNodeStaysUntrustedDespiteStaleVoterList(t *testing.T) {
+func TestStaleVoterListCannotReinstateRemovedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, nil)
 		n1 := f.makeLeader("n1")
@@ -98,8 +98,8 @@ func TestRemovedNodeStaysUntrustedDespiteStaleVoterList(t *testing.T) {
 		f.net.holdRaft("n1", "n4")
 		n1.mustRemove(t, "n3")
 
-		n1.others.PollKnown(t.Context(), n1.duplicates.Hello)
-		if n1.others.Trusts("n3") {
+		n1.others.PollKnown(t.Context(), n1.duplicates.SendHello)
+		if n1.others.IsPresumedMember("n3") {
 			t.Error("n1 trusts the removed n3")
 		}
 	})

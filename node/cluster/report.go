@@ -53,7 +53,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	// Any reply, even an error, shows whether the leader still counts this node as a member.
 	_, isUnreached := errors.AsType[*peerrpc.UnreachableError](err)
 	if answered := !isUnreached; answered {
-		f.self.RecordRemoval(errors.Is(err, peerrpc.ErrCallerNotMember))
+		f.self.SetRemovalReported(errors.Is(err, peerrpc.ErrCallerNotMember))
 	}
 	f.duplicates.FailIfDuplicate(err) // the leader may have seen another process with this node's name
 	if err != nil {
@@ -61,7 +61,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	}
 
 	f.data.HighWaterMarks.Merge(reply.HighWaterMarks)
-	f.others.SetLeaderSplitBrainWarning(reply.SplitWarning)
+	f.others.RecordSplitBrainWarningFromLeader(reply.SplitWarning)
 	f.retention.RecordPeerIndex(leader, reply.KeepFrom)
 	if reply.Term < f.raft.CurrentTerm() {
 		return
@@ -69,7 +69,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 
 	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. So its commit index is only certain to
 	// cover the writes that were acknowledged at least maxLeaderStaleness before the request was sent.
-	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.Applied())
+	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.AppliedIndex())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
 }
 
@@ -80,7 +80,7 @@ func (f *follower) ownReport() report.Report {
 
 	// Read the applied index before assessing health, because some checks depend on the state. When the leader promotes a
 	// nonvoter, it assumes that the checks ran at or after the reported index (membership.VoterEligibility).
-	applied := f.machine.Applied()
+	applied := f.machine.AppliedIndex()
 	assessment := f.health.Assess()
 	faults := assessment.AllFaults()
 
@@ -103,7 +103,7 @@ func (f *follower) ownReport() report.Report {
 		SlowAbilities:     f.health.SlowAbilities(),
 		UnloggedEntries:   f.data.State.PendingBackfill(),
 		Settings:          f.leaderSettings(),
-		KeepFrom:          f.retention.LocalRetainIndex(),
+		KeepFrom:          f.retention.LowestIndexNeededLocally(),
 
 		RefusesSnapshot: f.health.Storage.LastSnapshotSpaceError() != nil,
 		Stale:           f.freshness.checkBounded() != nil,
@@ -142,12 +142,12 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 
 	// Store the report even if this leader may not propose yet. The leader must first compare its clock with the clocks of a
 	// majority, which it learns from these reports.
-	f.health.Contacts.RecordCall(from)
+	f.health.Contacts.RecordIncomingCall(from)
 	f.retention.RecordPeerIndex(from, r.KeepFrom)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.ReceivedReport{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
-		ClockAhead: clockAhead, Skew: now.Skew()})
+		ClockAhead: clockAhead, Skew: now.WallClockOffset()})
 
 	term := f.leadership.Leading()
 	if term == nil {
@@ -158,7 +158,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, err
 	}
 	reply := reportReply{
-		Term: term.Term, Commit: f.raft.CommitIndex(), HighWaterMarks: f.updateHighWaterMarks(), Clock: leaderClock, KeepFrom: f.retention.RetainIndex(),
+		Term: term.Term, Commit: f.raft.CommitIndex(), HighWaterMarks: f.updateHighWaterMarks(), Clock: leaderClock, KeepFrom: f.retention.LowestIndexNeededInCluster(),
 	}
 
 	// Without a recent confirmation, another leader may have committed more than this reply says.

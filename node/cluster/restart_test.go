@@ -177,11 +177,11 @@ func TestRaftLogIsTrimmedAtSizeLimit(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) { c.LogBytes = limit })
-		for n.data.Log.Bytes() <= limit {
+		for n.data.Log.SizeBytes() <= limit {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
-		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
+		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.SizeBytes() < limit })
 		s := n.Status()
 		if n.logFirst() == 1 || s.LastLogIndex-n.logFirst() < 50 {
 			t.Errorf("the log is %d..%d, want it cut to three quarters", n.logFirst(), s.LastLogIndex)
@@ -191,7 +191,7 @@ func TestRaftLogIsTrimmedAtSizeLimit(t *testing.T) {
 }
 
 // If the entries to be trimmed are already durable in the state, trimming does not flush the state again.
-func TestTrimmingDurableEntriesDoesNotFlushStateAgain(t *testing.T) {
+func TestRaftLogTrimmingSkipsRedundantFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) {
@@ -200,7 +200,7 @@ func TestTrimmingDurableEntriesDoesNotFlushStateAgain(t *testing.T) {
 		})
 
 		fillTo := func(bytes int64) {
-			for n.data.Log.Bytes() <= bytes {
+			for n.data.Log.SizeBytes() <= bytes {
 				_, op := newPassport()
 				n.mustSubmit(t, op)
 			}
@@ -214,7 +214,7 @@ func TestTrimmingDurableEntriesDoesNotFlushStateAgain(t *testing.T) {
 		flushes := n.st.Metrics().Flushes
 
 		fillTo(limit)
-		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
+		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.SizeBytes() < limit })
 		if more := n.st.Metrics().Flushes - flushes; more != 0 {
 			t.Errorf("the state was flushed %d more times, want 0", more)
 		}
@@ -265,7 +265,7 @@ func TestMostlyEmptyRaftLogIsCompacted(t *testing.T) {
 					after, err := os.Stat(n.data.Log.Path())
 					return err == nil && !os.SameFile(before, after)
 				})
-			} else if err := n.compactor.Shrink(); err != nil {
+			} else if err := n.compactor.ShrinkRaftLogFile(); err != nil {
 				t.Fatal(err)
 			}
 			if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {

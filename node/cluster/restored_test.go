@@ -53,7 +53,7 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 
 // A restore that omits a write shifts all later log positions. The old and new timelines therefore share only the entries before
 // the omitted write, and a cursor past that point would refer to a different entry.
-func TestTimelinesDivergeWhereRestoreOmitsWrite(t *testing.T) {
+func TestTimelineForkPointAfterPartialRestore(t *testing.T) {
 	t.Parallel()
 	runInBubble(t, "restore", func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -63,7 +63,7 @@ func TestTimelinesDivergeWhereRestoreOmitsWrite(t *testing.T) {
 
 		var shared fsm.HistoryPrefix
 		var ended uint64
-		leaveOut := func(draft *fsm.Draft, h archive.Header) error {
+		leaveOut := func(draft *fsm.RestoreDraft, h archive.Header) error {
 			shared = fsm.HistoryPrefix{Position: h.Position - 3, Index: h.Index - 3}
 			draft.SharedPrefix = &shared
 			ended = draft.Timelines().Current().Number

@@ -76,7 +76,7 @@ func (s *server) mustBeClean(t *testing.T, p *passport) {
 }
 
 // Two scrub periods after an erasure, no file of any node holds the erased passport's key.
-func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
+func TestErasedDataIsGoneAfterTwoScrubIntervals(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, withScrubbing)
 		p := f.closedPassport()
@@ -129,7 +129,7 @@ func TestScrubKeepsEntriesForLaggingFollower(t *testing.T) {
 
 // An open backup pins a snapshot that contains erased data. The erasure scrub's error must name that backup, and the snapshot
 // must be removed before the EraseWithin deadline.
-func TestOpenBackupCannotRetainErasedDataForever(t *testing.T) {
+func TestErasureMeetsDeadlineDespiteUnfinishedBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, withScrubbing)
 		p := f.closedPassport()
@@ -141,7 +141,7 @@ func TestOpenBackupCannotRetainErasedDataForever(t *testing.T) {
 
 		f.erase(p)
 
-		if err := n.Scrub(t.Context()); err == nil || !strings.Contains(err.Error(), "for a backup") {
+		if err := n.ScrubErasedData(t.Context()); err == nil || !strings.Contains(err.Error(), "for a backup") {
 			t.Errorf("a scrub beside a backup: got %v, want an error that names the snapshot", err)
 		}
 		time.Sleep(3 * scrubPeriod)
@@ -169,7 +169,7 @@ func TestErasureScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 			c.Disk = disk
 		})
 
-		warnings := func() string { return f.leader().ScrubWarning() }
+		warnings := func() string { return f.leader().ErasureScrubWarning() }
 		p := f.closedPassport()
 		f.erase(p)
 		testkit.Eventually(t, "a warning", func() bool { return strings.Contains(warnings(), "erased data stays") })
@@ -191,7 +191,7 @@ func TestErasureScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 
 // Erasure scrubs keep the Raft log entries that follow a backup's index while the backup is open, and for a short time after it
 // is closed.
-func TestScrubKeepsEntriesNewerThanOpenBackup(t *testing.T) {
+func TestScrubRetainsRaftEntriesDuringBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, withScrubbing)
 		n := f.leader()

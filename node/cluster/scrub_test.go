@@ -96,10 +96,10 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 // scrub runs an erasure scrub, and checks that it covers the latest erasure.
 func scrub(t *testing.T, n *node) {
 	t.Helper()
-	if err := n.Scrub(t.Context()); err != nil {
+	if err := n.ScrubErasedData(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := n.data.ScrubbedIndex(), n.st.ErasureIndex(); got != want {
+	if got, want := n.data.ScrubbedIndex(), n.st.LastErasureIndex(); got != want {
 		t.Errorf("scrubbed up to %d, want %d", got, want)
 	}
 }

@@ -79,7 +79,7 @@ func TestSealIsAppendedSoonAfterWrites(t *testing.T) {
 
 		n := f.waitSettled()
 		due, ok := n.st.NextSealTime()
-		if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
+		if wait := due.Sub(n.st.LastEntryTime().Time()); !ok || wait != time.Minute {
 			t.Errorf("the next seal of a journal that does not grow is due after %s, %v, want a minute", wait, ok)
 		}
 	})
@@ -126,7 +126,7 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 
 // A registry from a release without a transparency log is upgraded while clients write. Each node independently adds the existing
 // entries to its Merkle log, and then the cluster version is raised.
-func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
+func TestOnlineUpgradeBackfillsTransparencyLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		known := new(atomic.Uint32)
 		known.Store(state.VersionWithLog - 1)

@@ -93,7 +93,7 @@ func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 
 // The joining node has the wrong checkpoint key, but the caller's deadline expires before Join rejects the key. The error must
 // still mention the key.
-func TestTimedOutJoinMentionsWrongCheckpointKey(t *testing.T) {
+func TestJoinTimeoutErrorReportsCheckpointKeyMismatch(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)
 		leader := f.waitAllUp()

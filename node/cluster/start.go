@@ -93,14 +93,14 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return nil, err
 	}
-	if err := vfsutil.RemoveTemporary(cfg.Dir); err != nil {
+	if err := vfsutil.RemoveTemporaryFiles(cfg.Dir); err != nil {
 		return nil, err
 	}
 	if err := startup.CheckStateValid(cfg.Dir, stateDir); err != nil { // fails if an earlier run marked the state as invalid
 		return nil, err
 	}
 
-	watch, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, st.LastTime)
+	watch, err := clock.NewMonitor(cfg.Dir, cfg.Name, cfg.Clock, st.LastEntryTime)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
 }
 
 // startNode starts Raft and the background loops.
-func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
+func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode, watch *clock.Monitor, log *slog.Logger) (*Cluster, error) {
 	c := newCluster(cfg, life, ready, watch)
 	_, _, diverged, err := c.data.DivergencePoint()
 	if err != nil {
@@ -156,13 +156,13 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 	filter.Transport = c.transport.Transport
 
 	logEnd, _ := c.data.LastEntry()
-	logStore := c.data.Log.Guard(storageHooks{c})
+	logStore := c.data.Log.AsGuardedLog(storageHooks{c})
 	stableStore := c.data.Log.StableStore(life.Closing())
 	instance, err := cfg.StartRaft(raftConfig(*cfg, logger), c.machine, logStore, stableStore, c.machine.Snapshots(), filter)
 	if err != nil {
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
-	c.raft.Set(instance)
+	c.raft.SetInstance(instance)
 	c.startBackupCheck(logEnd, ready.MayParticipate)
 	c.others.SetHandlers(c.raft.Members, c.dispatch) // from here on, c.dispatch serves RPCs from other nodes
 
@@ -185,7 +185,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 	return c, nil
 }
 
-func openTransport(name string, others *startup.Peers, accepts func(from string) bool) (*transport.Unfiltered, error) {
+func openTransport(name string, others *startup.Peers, accepts func(from string) bool) (*transport.BaseTransport, error) {
 	if others.Alone() {
 		return transport.NewLoopback(name), nil
 	}
@@ -210,8 +210,8 @@ func (c *Cluster) startLocalLoops(filter *transport.Filter) {
 	c.life.Go(func() { c.reads.serveRounds(c.reads.followerRounds, c.reads.askLeader) })
 
 	if c.cfg.ScrubEvery > 0 {
-		c.life.Go(c.scrubber.RunTableScrub)
-		c.life.Go(c.scrubber.RunLogScrub)
+		c.life.Go(c.scrubber.ScrubTablesPeriodically)
+		c.life.Go(c.scrubber.ScrubRaftLogPeriodically)
 	}
 }
 
@@ -222,7 +222,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 	c.life.Go(func() { c.transferWatch.Run(c.leadership) })
 	c.life.Go(c.newAutopilot(logger).Run)
 	c.life.Go(discovery.FindLeader)
-	c.life.Go(discovery.Announce)
+	c.life.Go(discovery.GreetUncontactedNodes)
 	c.life.Go(c.follower.saveHighWaterMarks)
 	c.life.Go(c.comparer.Run)
 	c.life.Go(c.stepDown.Run)

@@ -92,7 +92,7 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 
 // A new node can join even if its settings do not list the leader, because the followers tell it which node leads. Otherwise no
 // node could join while the leader is not a founder.
-func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
+func TestNewNodeDiscoversLeaderThroughFollowers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n1", 10)
@@ -108,14 +108,14 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 		leader.mustJoin(t, peerrpc.Peer{Name: "n5", Address: addressOf("n5")}, false)
 		f.mustHavePassports("n5", all...)
 		testkit.Eventually(t, "n5 knows n4 from the Raft configuration", func() bool {
-			return len(n5.node().others.LearnedPeers()) == 0 && n5.node().IsKnown("n4")
+			return len(n5.node().others.LearnedPeers()) == 0 && n5.node().IsKnownNode("n4")
 		})
 	})
 }
 
 // A node is down while a new member joins. After its restart, the node must follow that member if the member leads. If the node
 // kept rejecting the unknown member's connections, it could never catch up.
-func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
+func TestRestartedNodeAcceptsNewMemberAsLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
@@ -136,11 +136,11 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 	})
 }
 
-// admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.IsKnown decides. A starting
+// admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.IsKnownNode decides. A starting
 // node has no Cluster yet, and accepts only the founders, so that no other node can connect before IsKnown is able to reject it.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
-		return n.IsKnown(from)
+		return n.IsKnownNode(from)
 	}
 	return slices.ContainsFunc(f.founders, func(p peerrpc.Peer) bool { return p.Name == from })
 }

@@ -16,7 +16,7 @@ import (
 
 // At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but must still count toward a
 // majority with n1. Otherwise no leader could be elected.
-func TestStartupQuorumIncludesFounderWithoutData(t *testing.T) {
+func TestEmptyFounderCountsTowardsStartupQuorum(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		for _, other := range []string{"n1", "n2"} {

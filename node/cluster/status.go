@@ -82,7 +82,7 @@ type Status struct {
 
 // Status returns the node's current status. After Close, only Name is set.
 func (c *Cluster) Status() Status {
-	release, err := c.life.AcquireState()
+	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return Status{Name: c.cfg.Name}
 	}
@@ -98,13 +98,13 @@ func (c *Cluster) Status() Status {
 		Leader:  c.raft.LeaderName(),
 		Term:    c.raft.CurrentTerm(),
 		Commit:  c.raft.CommitIndex(),
-		Applied: c.machine.Applied(),
+		Applied: c.machine.AppliedIndex(),
 		Durable: durable,
 
 		LastLogIndex:  c.raft.LastIndex(),
-		LogBytes:      c.data.Log.Bytes(),
+		LogBytes:      c.data.Log.SizeBytes(),
 		LogStalled:    c.data.Log.StallDuration(),
-		FreeDiskBytes: c.writes.space.Free(),
+		FreeDiskBytes: c.writes.space.LastFreeBytes(),
 
 		ErasurePending: c.scrubber.OldestErasureAge(),
 
@@ -152,11 +152,11 @@ func (c *Cluster) FaultWarnings() (all []error) {
 	return all
 }
 
-// PublishWarning returns why the registry's log is not being published, or nil. Most causes are visible only on the leader.
-func (c *Cluster) PublishWarning() error { return c.publisher.Warning() }
+// PublicationWarning returns why the registry's log is not being published, or nil. Most causes are visible only on the leader.
+func (c *Cluster) PublicationWarning() error { return c.publisher.Warning() }
 
-// ScrubWarning says why erased data cannot be removed from the files, or returns "".
-func (c *Cluster) ScrubWarning() string {
+// ErasureScrubWarning says why erased data cannot be removed from the files, or returns "".
+func (c *Cluster) ErasureScrubWarning() string {
 	if err := c.scrubber.Fault(); err != nil {
 		return fmt.Sprintf("erased data stays in this node's files: %v", health.StripErrorPath(err))
 	}
@@ -167,7 +167,7 @@ func (c *Cluster) ScrubWarning() string {
 func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 
 // Ready joins the errors of NotReadyReasons into one. It returns nil if the node is ready.
-func (c *Cluster) Ready() error { return readiness.Join(c.NotReadyReasons()) }
+func (c *Cluster) Ready() error { return readiness.JoinProblems(c.NotReadyReasons()) }
 
 // NotReadyReasons returns nil if this node is ready for requests: it can serve bounded reads, and no write to its Raft log hangs.
 // Otherwise it returns the main reason first, followed by the node's other faults. The messages are safe to show to anyone.
@@ -179,7 +179,7 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{c.self.RemovedError()}
 	}
 	if err := c.life.Err(); err != nil {
-		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLogHint(err)), err.Error())}
+		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrLogHint(err)), err.Error())}
 	}
 
 	// The variable "named" is the ability whose fault err describes. The loop below skips that fault, to avoid reporting it
@@ -228,6 +228,6 @@ func (c *Cluster) startupCheckPendingError() error {
 	if names := startup.VoterNames(c.data.Members()); len(names) > 0 {
 		voters = strings.Join(names, ", ")
 	}
-	return peerrpc.Unavailable("node %s first asks the others how far its data reached: it waits for a majority of %s",
+	return peerrpc.Unavailablef("node %s first asks the others how far its data reached: it waits for a majority of %s",
 		c.cfg.Name, voters)
 }

@@ -33,7 +33,7 @@ func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 		ready := startup.PreparedNode{Data: &startup.Data{State: st, Log: log}, Peers: new(startup.Peers)}
 		c := newCluster(cfg, lifecycle.New(), ready, nil)
 		c.clocks.MonotonicBase = began
-		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {
+		if c.clocks.Watch, err = clock.NewMonitor(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)
 		}
 

@@ -176,7 +176,7 @@ func TestBatchRespectsCommandLimit(t *testing.T) {
 
 // The proposer waits for more commands only while another batch is in flight. It waits at most batchWait, and not at all if many
 // commands are queued. The test simulates a batch in flight by sending to p.slots.
-func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
+func TestProposerDelaysBatchOnlyWhileAnotherIsUncommitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p := n.newProposer() // not started
@@ -329,7 +329,7 @@ func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 
 // If validation relied on a record that changes before the command is applied, the command is validated again, and the second
 // result is returned.
-func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
+func TestWriteIsRevalidatedIfReferencedRecordIsModified(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		w := n.newWrites() // its proposer is not started; the test supplies the outcome

@@ -29,7 +29,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	var link gate // link.pass blocks while the gate is shut
 
 	network := newNet()
-	network.timeout = peerrpc.MaxSnapshotPause
+	network.timeout = peerrpc.SnapshotStallTimeout
 	network.onInstall = func(_, _ string, data io.Reader) io.Reader {
 		p.copies.Add(1)
 		return &triggerReader{Reader: data, at: partialSnapshotBytes, do: func() error {
@@ -155,7 +155,7 @@ func TestSnapshotIsNotSentToNodeWithoutDiskSpace(t *testing.T) {
 
 // A large batch is split into several Raft entries. MaxAppendEntries must be high enough for one request to carry 64 such
 // batches.
-func TestMaxAppendEntriesAllows64LargeBatches(t *testing.T) {
+func TestOneAppendEntriesRequestCanCarry64Batches(t *testing.T) {
 	entriesPerBatch := len(splitBatch(make([]proposal, largeBatch)))
 	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
 		t.Errorf("a follower gets %d batches in a round trip, want at least 64", got)
@@ -164,7 +164,7 @@ func TestMaxAppendEntriesAllows64LargeBatches(t *testing.T) {
 
 // A leader that missed a reply resends the first entries after a snapshot. The entry that precedes them is no longer in any Raft
 // log, so the receiver must compare the request's first entry with its own log instead.
-func TestResentAppendEntriesIsMatchedByFirstEntry(t *testing.T) {
+func TestAppendEntriesRetryAfterSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })

@@ -173,7 +173,7 @@ func (f *fleet) term() (term uint64) {
 func (f *faultyFleet) proves(name string, p *passport, position uint64) (proved bool) {
 	if n := f.server(name).node(); n != nil {
 		n.use(func() {
-			if last := n.st.Log().Published(); last == nil || uint64(last.Size) <= position {
+			if last := n.st.Log().CurrentPublication(); last == nil || uint64(last.Size) <= position {
 				return
 			}
 			b, err := n.st.Log().Bundle(f.t.Context(), p.id, proof.Query{}, func() error { return nil })

@@ -36,7 +36,7 @@ type writes struct {
 	proposer   *proposer
 	reports    *report.Table
 	clocks     *health.Clocks
-	space      *health.FreeSpace
+	space      *health.FreeSpaceGuard
 	backups    *backupCheck
 
 	forwarded     atomic.Uint64 // reported as Status.Forwarded
@@ -48,7 +48,7 @@ type submission struct {
 	kind     state.CommandType
 	bytes    func() []byte // the client's original bytes, for forwarding
 	validate validateFunc
-	priority health.Priority // decides whether the write is accepted when disk space is low
+	priority health.WritePriority // decides whether the write is accepted when disk space is low
 
 	alwaysInvalid bool // invalid in any state, so a follower may reject it locally
 }
@@ -74,7 +74,7 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 }
 
 // priorityOf returns the priority that decides whether a client's write is still accepted when disk space is low.
-func priorityOf(object registry.Signed) health.Priority {
+func priorityOf(object registry.Signed) health.WritePriority {
 	switch object := object.(type) {
 	case *registry.StatusStatement:
 		return health.PriorityUrgent
@@ -109,7 +109,7 @@ func (w *writes) checkClusterVersion(clusterVersion uint32) error {
 
 // submit writes s, on this node or through the leader. If there is no leader, it waits for one.
 func (w *writes) submit(ctx context.Context, s submission) (state.Result, error) {
-	release, err := w.life.AcquireState()
+	release, err := w.life.KeepStateStoreOpen()
 	if err != nil {
 		return state.Result{}, err
 	}
@@ -154,7 +154,7 @@ func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, er
 }
 
 // submitAsLeader validates a write, proposes it, and waits for its result.
-func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, validate validateFunc) (state.Result, error) {
+func (w *writes) submitAsLeader(ctx context.Context, priority health.WritePriority, validate validateFunc) (state.Result, error) {
 	for attempts := 0; attempts < maxAttempts; {
 		term := w.leadership.Leading()
 		if err := w.checkWritable(term, priority); err != nil {
@@ -186,7 +186,7 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, v
 		}
 	}
 
-	return state.Result{}, cause.Overloaded.Attach(peerrpc.Unavailable("the records that this depends on changed %d times "+
+	return state.Result{}, cause.Overloaded.Attach(peerrpc.Unavailablef("the records that this depends on changed %d times "+
 		"meanwhile: nothing was written, try again", maxAttempts))
 }
 
@@ -209,7 +209,7 @@ func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 	return w.checkWritable(term, health.PriorityEssential)
 }
 
-func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Priority) error {
+func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.WritePriority) error {
 	select {
 	case <-w.proposer.closing:
 		return lifecycle.ErrClosing
@@ -262,7 +262,7 @@ func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm,
 }
 
 func queueFullError() error {
-	return cause.Overloaded.Attach(peerrpc.Unavailable("too many writes are waiting: nothing was written, try again"))
+	return cause.Overloaded.Attach(peerrpc.Unavailablef("too many writes are waiting: nothing was written, try again"))
 }
 
 // Propose proposes an internal command, such as a tick, and waits until it is applied.
@@ -277,7 +277,7 @@ func (w *writes) proposeDueTick() {
 	if term == nil {
 		return
 	}
-	registryTime := max(w.clocks.Now(), w.state.LastTime())
+	registryTime := max(w.clocks.Now(), w.state.LastEntryTime())
 	if !w.state.IsTickDue(registryTime) || w.CheckWritable(term) != nil {
 		return
 	}

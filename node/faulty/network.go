@@ -39,9 +39,9 @@ func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, reque
 	return l.Links.Call(ctx, name, method, request)
 }
 
-// Probe implements peerrpc.AddressCaller.
+// Probe implements peerrpc.AddressProber.
 func (l selfConfirmedLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
-	return l.Links.(peerrpc.AddressCaller).Probe(ctx, name, address, method, request)
+	return l.Links.(peerrpc.AddressProber).Probe(ctx, name, address, method, request)
 }
 
 // Interrupt implements peerrpc.Interrupter.

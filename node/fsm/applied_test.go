@@ -7,7 +7,7 @@ import (
 )
 
 // Each waiter returns once the applied index reaches the index that it waits for, and no waiter stays registered.
-func TestAppliedIndexWakesWaiters(t *testing.T) {
+func TestWaitReturnsWhenIndexIsApplied(t *testing.T) {
 	t.Parallel()
 	var a appliedIndex
 	var wg sync.WaitGroup

@@ -90,7 +90,7 @@ func TestOpenDoesNotAdviseResetAfterSystemError(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testkit.ExpectNoDataLossAdvice(t, func() error {
+	testkit.ExpectOpenFileLimitError(t, func() error {
 		_, err := stateDir.Open(state.Options{})
 		return err
 	})

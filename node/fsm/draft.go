@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Draft is the state database of a restore in progress. Unlike a running node's state, it can be rolled back to a savepoint.
-type Draft struct {
+// RestoreDraft is the state database of a restore in progress. Unlike a running node's state, it can be rolled back to a savepoint.
+type RestoreDraft struct {
 	*state.Store // replaced by Rewind
 
 	// SharedPrefix is the history that this state shares with the original registry. The caller sets it on applying entries that
@@ -24,23 +24,25 @@ type Draft struct {
 // HistoryPrefix is the beginning of a registry's history: the log entries before Position, and the Raft entries up to Index.
 type HistoryPrefix struct{ Position, Index uint64 }
 
-// OpenDraft opens the state in dir. o.FS must be set.
-func OpenDraft(dir string, o state.Options) (*Draft, error) {
+// OpenRestoreDraft opens the state in dir. o.FS must be set.
+func OpenRestoreDraft(dir string, o state.Options) (*RestoreDraft, error) {
 	store, err := state.Open(dir, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Draft{Store: store, dir: dir, options: o}, nil
+	return &RestoreDraft{Store: store, dir: dir, options: o}, nil
 }
 
 // savepointDir returns the savepoint's directory. It is named so that OpenDir and RemoveAll clean it up after a crash.
-func (d *Draft) savepointDir() string { return d.dir + partial }
+func (d *RestoreDraft) savepointDir() string { return d.dir + partial }
 
-func (d *Draft) savepointState() string { return d.options.FS.PathJoin(d.savepointDir(), "state") }
+func (d *RestoreDraft) savepointState() string {
+	return d.options.FS.PathJoin(d.savepointDir(), "state")
+}
 
 // SetSavepoint takes a snapshot of the state for Rewind. It returns an empty scratch file, which the caller must close.
 // ReleaseSavepoint and Close remove both the snapshot and the file.
-func (d *Draft) SetSavepoint() (vfs.File, error) {
+func (d *RestoreDraft) SetSavepoint() (vfs.File, error) {
 	fs := d.options.FS
 	if err := fs.MkdirAll(d.savepointDir(), 0o700); err != nil {
 		return nil, err
@@ -51,11 +53,11 @@ func (d *Draft) SetSavepoint() (vfs.File, error) {
 	return fs.Create(fs.PathJoin(d.savepointDir(), "notes"), vfs.WriteCategoryUnspecified)
 }
 
-func (d *Draft) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
+func (d *RestoreDraft) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
 
-// Rewind discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only Close may be
+// RollBackToSavepoint discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only Close may be
 // called.
-func (d *Draft) Rewind() error {
+func (d *RestoreDraft) RollBackToSavepoint() error {
 	fs := d.options.FS
 	err := d.Store.Close()
 	d.Store = nil
@@ -78,7 +80,7 @@ func (d *Draft) Rewind() error {
 }
 
 // Close closes the state, and removes the savepoint.
-func (d *Draft) Close() (err error) {
+func (d *RestoreDraft) Close() (err error) {
 	if d.Store != nil {
 		err = d.Store.Close()
 	}

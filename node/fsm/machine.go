@@ -49,12 +49,12 @@ func New(st *state.Store, dir *Dir, node Node) *Machine {
 
 func (m *Machine) Snapshots() *Snapshots { return m.snaps }
 
-// Applied returns the index of the last entry whose effects are visible in the state.
-func (m *Machine) Applied() uint64 { return m.applied.load() }
+// AppliedIndex returns the index of the last entry whose effects are visible in the state.
+func (m *Machine) AppliedIndex() uint64 { return m.applied.load() }
 
-// Wait returns nil once the entry at index is visible in the state, ctx.Err() once ctx is done, and ErrClosed once the quit
+// WaitUntilApplied returns nil once the entry at index is visible in the state, ctx.Err() once ctx is done, and ErrClosed once the quit
 // channel is closed.
-func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
+func (m *Machine) WaitUntilApplied(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	return m.applied.wait(ctx, quit, index)
 }
 

@@ -51,7 +51,7 @@ func (s *sink) Write(p []byte) (int, error) {
 func (s *sink) startReceiving() error {
 	d := s.snaps.dir
 	if d == nil {
-		return ErrNoDir
+		return ErrNoTransferDir
 	}
 	if index, _ := s.snaps.st.Applied(); s.index < index {
 		return fmt.Errorf("refused an outdated snapshot: another node sends its state as of index %d, "+

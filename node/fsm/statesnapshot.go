@@ -38,7 +38,7 @@ func (s *sentSnapshot) Close() error {
 // StateSnapshot is a point-in-time snapshot of the state, readable as an archive. A Pebble checkpoint backs it.
 // Not safe for concurrent use.
 type StateSnapshot struct {
-	*archive.Source
+	*archive.SourceDir
 	io.Reader
 	cleanup func() error
 }
@@ -93,7 +93,7 @@ func OpenStateSnapshotContext(
 		stop()
 		return errors.Join(context.Cause(expiry), reader.Close(), d.removeSnapshot(snapshot))
 	}
-	return &StateSnapshot{Source: source, Reader: reader, cleanup: cleanup}, nil
+	return &StateSnapshot{SourceDir: source, Reader: reader, cleanup: cleanup}, nil
 }
 
 // describe fills in the fields of h that describe the state st.
@@ -110,7 +110,7 @@ func describe(h *archive.Header, st *state.Store) {
 	if p := st.Policy(); p != nil {
 		h.Country = string(p.Country)
 	}
-	if p := st.Log().Published(); p != nil {
+	if p := st.Log().CurrentPublication(); p != nil {
 		h.Published = p.Note
 	}
 }

@@ -27,7 +27,7 @@ type LogConfirmationRequest struct {
 	Keys          []string         // note verifier keys that have signed the log
 	Log           Log
 
-	// Empty is the signed checkpoint of size 0 (Signer.SignEmpty). A witness reports its size only in response to a checkpoint
+	// Empty is the signed checkpoint of size 0 (Signer.SignEmptyCheckpoint). A witness reports its size only in response to a checkpoint
 	// whose signature it accepts. Empty is sent if Published is "", or if the witness rejects Published's key.
 	Empty string
 

@@ -64,7 +64,7 @@ func TestUnreadableObjectionsFileIsNotOverwritten(t *testing.T) {
 }
 
 // Merging two states of one objection keeps the later one, in either order of the arguments.
-func TestObjectionMergeKeepsLaterState(t *testing.T) {
+func TestMergeReturnsNewerVersionOfObjection(t *testing.T) {
 	t.Parallel()
 	// The states of one objection, from the earliest to the latest.
 	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Generation: 1}, {Generation: 1, Overruled: true}}
@@ -84,12 +84,12 @@ func TestSignerValidatesVersionOfGuardFile(t *testing.T) {
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
 
 	// The expected values are the timeline number, the size and the Raft configuration index. An unknown version yields nil.
-	for second, want := range map[string]*LastSigned{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
+	for second, want := range map[string]*SignedCheckpointInfo{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
 		n := &Signer{Key: testkit.Key(), GuardPath: filepath.Join(t.TempDir(), "guard")}
 		if err := os.WriteFile(n.GuardPath, []byte(first+second), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := n.LastSigned(); !reflect.DeepEqual(got, want) {
+		if got := n.LastSignedCheckpoint(); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: got %v, want %v", second, got, want)
 		}
 		_, err := n.Sign(c, fakeLog{5: c.Root})

@@ -74,7 +74,7 @@ func (r *CosigningRound) Wait(ctx context.Context) (cosigned string, signers map
 // It returns 0 if the given signers already satisfy all quorums, or if the working witnesses cannot complete the quorums.
 func (r *CosigningRound) waitForSecondQuorum(signers map[string]bool) time.Duration {
 	expected := maps.Clone(signers)
-	wait := QuorumWait
+	wait := QuorumTimeout
 	for name, patience := range r.working {
 		if left := patience - time.Since(r.began); left > 0 {
 			expected[name] = true

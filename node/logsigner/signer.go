@@ -32,7 +32,7 @@ import (
 
 // Signer signs checkpoints for one node. Only one goroutine at a time may call Sign.
 type Signer struct {
-	Host      string     // the operator's part of the origin: see CheckHost
+	Host      string     // the operator's part of the origin: see CheckOriginHost
 	Key       jws.Signer // Ed25519; read from a file, or in a hardware module
 	GuardPath string     // path of the guard file, which records the last signed checkpoint; its directory must exist
 }
@@ -48,8 +48,8 @@ type Log interface {
 
 var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
 
-// CheckHost returns an error of kind Invalid if host is not valid as the host part of a log's origin.
-func CheckHost(host string) error {
+// CheckOriginHost returns an error of kind Invalid if host is not valid as the host part of a log's origin.
+func CheckOriginHost(host string) error {
 	if !hostPattern.MatchString(host) {
 		return registry.Errorf(registry.Invalid,
 			"log-host %.80q: expected the operator's host name in lower case, such as registry.example", host)
@@ -67,7 +67,7 @@ func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) {
 	return s.SignWithConfigIndex(c, log, 0)
 }
 
-// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, where LastSigned reads it. configIndex is the
+// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, where SignedCheckpointInfo reads it. configIndex is the
 // Raft index of the cluster's current configuration, or 0 if it is unknown.
 func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
@@ -109,9 +109,9 @@ func (s *Signer) guardError(err error) error {
 		"If it is the only node, recover with dcann backup and dcann restore, which begin a new log", err)
 }
 
-// SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends that checkpoint, so it can never be evidence of
+// SignEmptyCheckpoint returns the checkpoint of size 0 as a signed note. Every log extends that checkpoint, so it can never be evidence of
 // a fork.
-func (s *Signer) SignEmpty(origin string) (string, error) {
+func (s *Signer) SignEmptyCheckpoint(origin string) (string, error) {
 	signer, err := s.signer(origin)
 	if err != nil {
 		return "", err
@@ -123,27 +123,27 @@ func (s *Signer) SignEmpty(origin string) (string, error) {
 
 // SignedSize returns the size of the last checkpoint that this node has signed in the given timeline, or 0.
 func (s *Signer) SignedSize(timeline uint64) int64 {
-	if last := s.LastSigned(); last != nil && last.TimelineNumber == timeline {
+	if last := s.LastSignedCheckpoint(); last != nil && last.TimelineNumber == timeline {
 		return last.Size
 	}
 	return 0
 }
 
-// LastSigned describes the last checkpoint that a node has signed. It is zero if there is none.
-type LastSigned struct {
+// SignedCheckpointInfo describes the last checkpoint that a node has signed. It is zero if there is none.
+type SignedCheckpointInfo struct {
 	TimelineNumber uint64 `cbor:"1,keyasint"`
 	Size           int64  `cbor:"2,keyasint"`
 	ConfigIndex    uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
 }
 
-// LastSigned returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
+// LastSignedCheckpoint returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
 // that error. It may be called from any goroutine.
-func (s *Signer) LastSigned() *LastSigned {
+func (s *Signer) LastSignedCheckpoint() *SignedCheckpointInfo {
 	c, configIndex, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return &LastSigned{c.Epoch, c.Size, configIndex}
+	return &SignedCheckpointInfo{c.Epoch, c.Size, configIndex}
 }
 
 func (s *Signer) signer(origin string) (note.Signer, error) {

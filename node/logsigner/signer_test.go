@@ -44,7 +44,7 @@ func (c *countingSigner) Sign(text []byte) ([]byte, error) {
 
 // The signer signs a checkpoint only if it extends the last signed one, or belongs to a later timeline. In each case, the last
 // signed checkpoint has size 5 in timeline 7 of the honest log.
-func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
+func TestSignerRejectsInconsistentCheckpoint(t *testing.T) {
 	t.Parallel()
 	const origin = "registry.example/xa"
 	honest := fakeLog{4: {4}, 5: {5}, 6: {6}}
@@ -132,8 +132,8 @@ func TestSignerDoesNotAdviseResetAfterSystemError(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	testkit.ExpectNoDataLossAdvice(t, func() error { return sign(6, log) })
-	testkit.ExpectNoDataLossAdvice(t, func() error { return n.OpenObjections().Add() })
+	testkit.ExpectOpenFileLimitError(t, func() error { return sign(6, log) })
+	testkit.ExpectOpenFileLimitError(t, func() error { return n.OpenObjections().Add() })
 	if err := sign(6, starvedLog{log}); err == nil || strings.Contains(err.Error(), "reset") || strings.Contains(err.Error(), "differ") {
 		t.Errorf("with an unreadable log: got %v, want only the cause", err)
 	}

@@ -23,8 +23,8 @@ import (
 // auditor is a witness that also checks the log's entries. The trust file lists both, and defines the quorum. If a rejection
 // shows that a witness has seen another history, it is recorded as an objection.
 
-// QuorumWait is how long a checkpoint waits for a quorum of cosignatures.
-const QuorumWait = 30 * time.Second
+// QuorumTimeout is how long a checkpoint waits for a quorum of cosignatures.
+const QuorumTimeout = 30 * time.Second
 
 const (
 	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
@@ -168,7 +168,7 @@ type cosignature struct {
 // slow witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumWait.
 func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
 	ws.endRound()
-	round, end := context.WithTimeout(ctx, QuorumWait)
+	round, end := context.WithTimeout(ctx, QuorumTimeout)
 	ws.endRound = end
 
 	r := &CosigningRound{
@@ -222,7 +222,7 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 // cosign asks one witness to cosign c. If the witness reports a different old size than expected, cosign retries once with
 // that size.
 func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
-	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
+	ctx, cancel := context.WithTimeout(ctx, QuorumTimeout)
 	defer cancel()
 
 	a := ws.states[w.Name]

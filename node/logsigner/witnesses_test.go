@@ -62,7 +62,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 // Before a leader signs, ConfirmLogIsCurrent asks the witnesses what they have cosigned. A GET reads a witness's monitoring
 // endpoint, and a witness reports its size in a 409 response to a POST. The error "too few" means that the response did not count
 // towards the quorum. The published checkpoint has size 7. The variable "lost" is a fork of the log.
-func TestConsultInterpretsWitnessResponses(t *testing.T) {
+func TestConfirmLogIsCurrent(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	published := r.Seal()
@@ -99,7 +99,7 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 
 // A refusal to cosign is an objection only if it shows that the witness has seen a different history. Status 409 reports a
 // conflict with the witness's checkpoint. Status 422 rejects the proof or, from an auditor, the log's content.
-func TestRefusalToCosignIsNotAlwaysAnObjection(t *testing.T) {
+func TestClassificationOfWitnessRefusals(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
@@ -161,7 +161,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",
 			rogue.Must(proof.VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
 
-		signed := rogue.Must((&Signer{Key: logKey}).SignEmpty(origin))
+		signed := rogue.Must((&Signer{Key: logKey}).SignEmptyCheckpoint(origin))
 		ws := NewWitnesses(trust, roundTripper(func(r *http.Request) *http.Response {
 			if r.URL.Host == "far" {
 				if res := far(); res != nil {
@@ -186,7 +186,7 @@ type roundTripper func(*http.Request) *http.Response
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
 // Once the quorum is reached, a checkpoint waits for an extra witness only if that witness last responded within a second.
-func TestCheckpointWaitsBrieflyForExtraWitness(t *testing.T) {
+func TestSlowWitnessIsNotAwaitedAfterQuorum(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
 	far := func() *http.Response {

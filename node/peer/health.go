@@ -18,9 +18,9 @@ const remoteDialMemory = 10 * time.Second
 var errLoopback = errors.New("this node listens for its peers only on a loopback address, which other machines cannot reach " +
 	"(/etc/hosts may map its host name to one): set node-listen to :PORT, and restart it")
 
-// Expires returns when the node certificate in use expires, or its CA certificate if that is earlier. If Reload has rejected a
+// CertificateExpiry returns when the node certificate in use expires, or its CA certificate if that is earlier. If Reload has rejected a
 // changed file, the previous certificate is still in use.
-func (m *Mesh) Expires() time.Time { return m.identity.Load().firstToExpire.NotAfter }
+func (m *Mesh) CertificateExpiry() time.Time { return m.identity.Load().firstToExpire.NotAfter }
 
 // Fault returns why the other nodes cannot connect to this one, if the cause is its certificate or its listener. It does no I/O.
 func (m *Mesh) Fault() error {
@@ -33,8 +33,8 @@ func (m *Mesh) Fault() error {
 	return nil
 }
 
-// ValidityWarning returns a warning if a certificate in use is invalid or expires soon, and "" otherwise.
-func (m *Mesh) ValidityWarning() string {
+// CertificateWarning returns a warning if a certificate in use is invalid or expires soon, and "" otherwise.
+func (m *Mesh) CertificateWarning() string {
 	warning, _ := m.identity.Load().validity()
 	return warning
 }

@@ -29,7 +29,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 				t.Errorf("got %q, want %q, and no path", text, want)
 			}
 		}
-		expect([]string{n1.ValidityWarning()}, "(node-cert) expires on")
+		expect([]string{n1.CertificateWarning()}, "(node-cert) expires on")
 		expect(n1.Fault(), "<nil>")
 
 		time.Sleep(2 * time.Hour)
@@ -39,15 +39,15 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 
 		// A renewed certificate ends the warning.
 		ca.issue(t, "n1")
-		if _, err := n1.Reload(); err != nil || n1.ValidityWarning() != "" {
-			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.ValidityWarning())
+		if _, err := n1.Reload(); err != nil || n1.CertificateWarning() != "" {
+			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.CertificateWarning())
 		}
 
 		// An hour before the CA certificate expires, the warning names the CA.
 		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
 		ca.issue(t, "n1")
 		_, _ = n1.Reload()
-		expect([]string{n1.ValidityWarning()}, "authority (node-ca) expires on")
+		expect([]string{n1.CertificateWarning()}, "authority (node-ca) expires on")
 	})
 }
 

@@ -30,7 +30,7 @@ func (c Config) CheckFiles() error {
 // load reads the certificate, key and CA files, and rejects a certificate that the other nodes would reject. The operator thus
 // gets one error that names the file, instead of handshake failures on all other nodes.
 func (c *Config) load(now time.Time) (*identity, error) {
-	pair, err := pemfile.LoadPair(c.Cert, c.Key)
+	pair, err := pemfile.LoadKeyPair(c.Cert, c.Key)
 	if err != nil {
 		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", which gives the setting node-cert or node-key
 	}
@@ -125,7 +125,7 @@ func (m *Mesh) loadFirstIdentity() error {
 		_, err := m.Reload()
 		return err
 	}
-	return pemfile.AwaitRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
+	return pemfile.RetryLoadDuringRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
 }
 
 // Reload reads the certificate, key and CA files. If any has changed, new connections use the new files, and changed is true.

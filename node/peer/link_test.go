@@ -273,7 +273,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 }
 
 // NameOf returns the peer's name only for a Mesh connection.
-func TestOnlyMeshConnectionHasPeerName(t *testing.T) {
+func TestNameOfIsEmptyForNonMeshConnection(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()
 	defer a.Close()

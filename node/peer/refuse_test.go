@@ -408,7 +408,7 @@ func TestUnacceptedConnectionIsClosed(t *testing.T) {
 }
 
 // Rejections from one host are logged at most once per refusalLogInterval. The next line reports how many were suppressed.
-func TestRefusalLogIsRateLimited(t *testing.T) {
+func TestLoggingOfRejectedConnectionsIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
 		m := &Mesh{log: log.logger(), refusals: newRefusalLimit()}
@@ -429,7 +429,7 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 
 // Calls from a non-member, such as a new or removed node, are logged at INFO at first. They become warnings if they continue, or
 // if the node opens a Raft connection.
-func TestNodeWarnsIfNonMemberKeepsCalling(t *testing.T) {
+func TestRepeatedRPCsFromNonMemberCauseWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
 		m := &Mesh{log: slog.New(slog.NewTextHandler(&log, nil)), refusals: newRefusalLimit()}

@@ -14,8 +14,8 @@ import (
 // default settings.
 const RetryAfter = time.Second
 
-// Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
-func Unavailable(format string, args ...any) error {
+// Unavailablef returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
+func Unavailablef(format string, args ...any) error {
 	return &registry.Error{
 		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.FromFormatArgs(args...),
 	}
@@ -50,15 +50,15 @@ func (e *DialError) Error() string {
 }
 func (e *DialError) Unwrap() error { return e.Err }
 
-// WrapPlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
+// WrapAsPlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
 // recognises the error even after it has crossed an RPC.
-func WrapPlannedStop(err error) error { return planned{err} }
+func WrapAsPlannedStop(err error) error { return planned{err} }
 
 type planned struct{ error }
 
 func (p planned) Unwrap() error { return p.error }
 
-// IsPlannedStop reports whether err was wrapped by WrapPlannedStop.
+// IsPlannedStop reports whether err was wrapped by WrapAsPlannedStop.
 func IsPlannedStop(err error) bool {
 	_, marked := errors.AsType[planned](err)
 	return marked

@@ -21,7 +21,7 @@ func sent(t *testing.T, err error) error {
 }
 
 func TestRPCPreservesErrorFields(t *testing.T) {
-	got := sent(t, WrapPlannedStop(errtext.AddPrivateDetails(cause.PermissionDenied.Attach(Unavailable("any words")), "at 10.0.0.2")))
+	got := sent(t, WrapAsPlannedStop(errtext.AddPrivateDetails(cause.PermissionDenied.Attach(Unavailablef("any words")), "at 10.0.0.2")))
 	if got.Error() != "any words" || !slices.Equal(errtext.PrivateDetails(got), []string{"at 10.0.0.2"}) {
 		t.Errorf("got %q with the details %q, want the address only in the details", got, errtext.PrivateDetails(got))
 	}

@@ -69,9 +69,9 @@ type Links interface {
 	Close() error
 }
 
-// MaxSnapshotPause is how long a snapshot transfer may stall. TCP doubles its retransmission timeout each time, so after a 30 s
+// SnapshotStallTimeout is how long a snapshot transfer may stall. TCP doubles its retransmission timeout each time, so after a 30 s
 // outage the next bytes can take a full minute.
-const MaxSnapshotPause = 90 * time.Second
+const SnapshotStallTimeout = 90 * time.Second
 
 // Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
 type Interrupter interface{ Interrupt() }
@@ -87,8 +87,8 @@ type RaftConnFilter interface {
 // ErrNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
 var ErrNotSent = errors.New("not sent")
 
-// AddressCaller is implemented by Links that can call a node at an explicit address, instead of its known address.
-type AddressCaller interface {
+// AddressProber is implemented by Links that can call a node at an explicit address, instead of its known address.
+type AddressProber interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Certificates returns the certificate of each node in a cluster directory, keyed by node name. It does not need the CA's private
+// ReadNodeCertificates returns the certificate of each node in a cluster directory, keyed by node name. It does not need the CA's private
 // key.
-func Certificates(env Env, dir string) (map[string]wire.NodeCertificate, error) {
+func ReadNodeCertificates(env Env, dir string) (map[string]wire.NodeCertificate, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
 		return nil, err

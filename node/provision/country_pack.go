@@ -62,8 +62,8 @@ func (c *CountryDir) PublishZone() error {
 	return err
 }
 
-// Archives holds a tar archive for each of a country's servers.
-type Archives struct {
+// ServerArchives holds a tar archive for each of a country's servers.
+type ServerArchives struct {
 	Paths       []string
 	ZoneArchive string // path of the archive that contains the root zone
 	RootFile    string // path of the root zone's first root file
@@ -73,8 +73,8 @@ type Archives struct {
 
 // BuildArchives copies the published zone's root file to each node's directory, and then validates the node's settings file with
 // the check callback. It returns the archives without writing them.
-func (c *CountryDir) BuildArchives(check func(configFile string) error) (*Archives, error) {
-	all := &Archives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
+func (c *CountryDir) BuildArchives(check func(configFile string) error) (*ServerArchives, error) {
+	all := &ServerArchives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (c *CountryDir) BuildArchives(check func(configFile string) error) (*Archiv
 }
 
 // Write saves the archives with mode 0600.
-func (a *Archives) Write() error {
+func (a *ServerArchives) Write() error {
 	for i, path := range a.Paths {
 		if err := replaceFile(path, a.contents[i], 0o600); err != nil {
 			return err

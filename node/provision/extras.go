@@ -197,7 +197,7 @@ func (x extras) forNode(n Node, signs bool) (settings map[string]string, files m
 	if x.cert[0] != "" {
 		cert := strings.ReplaceAll(x.cert[0], nodePlaceholder, n.Name)
 		key := strings.ReplaceAll(x.cert[1], nodePlaceholder, n.Name)
-		if _, err = pemfile.LoadPair(cert, key); err != nil {
+		if _, err = pemfile.LoadKeyPair(cert, key); err != nil {
 			return nil, nil, errtag.Usagef("--tls-%w", err)
 		}
 		if copies["tls-cert"], err = pemfile.Read(cert); err != nil {

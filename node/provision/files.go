@@ -83,7 +83,7 @@ func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {
 		return err
 	}
-	return fileowner.Copy(path, old)
+	return fileowner.CopyOwnership(path, old)
 }
 
 // writeNew writes a new file. It refuses to replace an existing one.

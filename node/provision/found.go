@@ -32,7 +32,7 @@ type ClusterOptions struct {
 
 // NewCluster generates the keys and settings of a new registry. It writes nothing.
 func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
-	if err := logsigner.CheckHost(o.LogHost); err != nil {
+	if err := logsigner.CheckOriginHost(o.LogHost); err != nil {
 		return nil, errtag.Usage(err)
 	}
 	d := planCluster(env, o.Dir, o.Plan, o.LogHost)
@@ -130,7 +130,7 @@ func firstCheckpointKey(env Env, name string) ([]byte, error) {
 	}
 
 	file, _ := env.Keys.KeyPath(name)
-	key, err := keyring.PeekKey(file)
+	key, err := keyring.ReadWithoutDecrypting(file)
 	switch {
 	case err != nil:
 		return nil, errtag.Usagef("--checkpoint-key: %w", err)

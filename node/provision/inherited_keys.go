@@ -66,7 +66,7 @@ func checkInheritedKeys(env Env, voters, members []member, settings []string) er
 // returns "" if the keys are unknown.
 func (m member) publicKeys(env Env, setting string) string {
 	if setting == "checkpoint-key" {
-		key, err := keyring.PeekKey(m.config.CheckpointKey)
+		key, err := keyring.ReadWithoutDecrypting(m.config.CheckpointKey)
 		if err != nil {
 			return ""
 		}

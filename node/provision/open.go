@@ -61,7 +61,7 @@ func Open(env Env, dir string) (*Cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		planned := Node{Name: c.Name, Address: c.OwnAddress(), HTTP: c.HTTP, Replica: c.Replica}
+		planned := Node{Name: c.Name, Address: c.AdvertisedAddress(), HTTP: c.HTTP, Replica: c.Replica}
 		members = append(members, member{Node: planned, file: file, config: c})
 	}
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {
@@ -83,7 +83,7 @@ func (d *Cluster) checkMembersAgree() error {
 	for _, m := range d.members {
 		for _, said := range []struct{ name, first, here string }{
 			{"country", string(first.config.Country), string(m.config.Country)},
-			{"node", PeerList(first.config.Nodes), PeerList(m.config.Nodes)},
+			{"node", FormatPeerList(first.config.Nodes), FormatPeerList(m.config.Nodes)},
 		} {
 			if said.first != said.here {
 				return errtag.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
@@ -123,7 +123,7 @@ func (d *Cluster) takeCheckpointKey(members []member) error {
 		return nil
 	}
 	d.logHost = members[i].config.LogHost
-	key, err := keyring.PeekKey(members[i].config.CheckpointKey)
+	key, err := keyring.ReadWithoutDecrypting(members[i].config.CheckpointKey)
 	if err != nil {
 		return errtag.Usagef("%s: checkpoint-key: %w", members[i].file, err)
 	}

@@ -21,9 +21,9 @@ func newAuthority(country registry.Country, now time.Time) (*peer.Authority, err
 	return peer.NewAuthority("dcann registry of country "+string(country), now)
 }
 
-// Renew issues new certificates for the named nodes, or for all nodes if none are named. The certificates are valid for the given
+// RenewCertificates issues new certificates for the named nodes, or for all nodes if none are named. The certificates are valid for the given
 // duration, but expire no later than the CA certificate.
-func (d *Cluster) Renew(names []string, validity time.Duration) (Renewal, error) {
+func (d *Cluster) RenewCertificates(names []string, validity time.Duration) (Renewal, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(d.members, func(n member) bool { return n.Name == name }) {
 			return Renewal{}, errtag.Usagef("%s: there is no such node in %s", name, d.Dir)

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// SettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as "dcann
+// RenderSettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as "dcann
 // serve" would, and writes nothing. The Overview is the leader's view, or empty if the voters did not come from the leader.
-func SettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
+func RenderSettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
@@ -29,14 +29,14 @@ func SettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wir
 	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
-	if PeerList(before.Nodes) == PeerList(voters) {
+	if FormatPeerList(before.Nodes) == FormatPeerList(voters) {
 		return nil, false, nil
 	}
 
 	// If the node is dropped from the list, write node-address, because the list may have been the only record of its address.
 	var lines []string
 	listed := addressIn(voters, before.Name) != ""
-	if own := before.OwnAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
+	if own := before.AdvertisedAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
 		lines = append(lines, fmt.Sprintf("node-address: %q", own))
 	}
 	lines = append(lines, "node:")
@@ -120,7 +120,7 @@ func ReplaceSettings(path string, text []byte) error {
 	}
 
 	_, err = draft.Commit(func(written string) (outfile.CheckResult, error) {
-		return outfile.CheckResult{Existing: outfile.Replace}, fileowner.Copy(written, old) // abort if the owner cannot be preserved
+		return outfile.CheckResult{Existing: outfile.Replace}, fileowner.CopyOwnership(written, old) // abort if the owner cannot be preserved
 	})
 	return err
 }
@@ -134,5 +134,5 @@ func FormatPeers(nodes []peerrpc.Peer) (texts []string) {
 	return texts
 }
 
-// PeerList returns the results of FormatPeers, joined with commas.
-func PeerList(nodes []peerrpc.Peer) string { return strings.Join(FormatPeers(nodes), ",") }
+// FormatPeerList returns the results of FormatPeers, joined with commas.
+func FormatPeerList(nodes []peerrpc.Peer) string { return strings.Join(FormatPeers(nodes), ",") }

@@ -28,7 +28,7 @@ func (l *Log) CheckMatchesState(durable, term uint64) error {
 	}
 
 	current, err := l.GetUint64(KeyCurrentTerm)
-	if err != nil && !errors.Is(err, boltlog.ErrNoValue) {
+	if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
 		return err
 	}
 	if current < term {

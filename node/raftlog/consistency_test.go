@@ -23,7 +23,7 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 
 // AlignWithSnapshot skips a gap in the indexes in one step. Here the log has the entries 1 to 10, and five more after the
 // snapshot at index 1,000,000. Deleting the gap in batches would delay startup.
-func TestAligningWithSnapshotSkipsGapInOneTransaction(t *testing.T) {
+func TestAlignWithSnapshotUsesOneDeletionForLargeGap(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
 	l := logAfterInstall(t, term, append(entries(1, 10, 1), entries(index+1, index+5, term)...)...)

@@ -34,8 +34,8 @@ type GuardedLog struct {
 	awaitsReplacements bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
-// Guard wraps l in the raft.LogStore that Raft must use.
-func (l *Log) Guard(node Node) *GuardedLog { return &GuardedLog{Log: l, node: node} }
+// AsGuardedLog wraps l in the raft.LogStore that Raft must use.
+func (l *Log) AsGuardedLog(node Node) *GuardedLog { return &GuardedLog{Log: l, node: node} }
 
 // GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and does not return: Raft would
 // panic on the error, so the calling goroutine exits instead. stable.Set does the same.

@@ -218,14 +218,14 @@ func (l *Log) Set(key, value []byte) error {
 // SetUint64 implements raft.StableStore.
 func (l *Log) SetUint64(key []byte, value uint64) error { return l.Set(key, bigEndian(value)) }
 
-// Get implements raft.StableStore. The error is boltlog.ErrNoValue if there is no such value.
+// Get implements raft.StableStore. The error is boltlog.ErrKeyNotFound if there is no such value.
 func (l *Log) Get(key []byte) ([]byte, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.file.Get(key)
 }
 
-// GetUint64 implements raft.StableStore. The error is boltlog.ErrNoValue if there is no such value.
+// GetUint64 implements raft.StableStore. The error is boltlog.ErrKeyNotFound if there is no such value.
 func (l *Log) GetUint64(key []byte) (uint64, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -275,8 +275,8 @@ func (l *Log) StallDuration() (longest time.Duration) {
 // IsDiskFull reports whether the last write failed because the disk was full.
 func (l *Log) IsDiskFull() bool { return l.full.Load() }
 
-// Bytes returns the approximate size of the entries.
-func (l *Log) Bytes() int64 { return l.size.retained() }
+// SizeBytes returns the approximate size of the entries.
+func (l *Log) SizeBytes() int64 { return l.size.retained() }
 
 // BytesAfter returns the approximate size of the entries after index.
 func (l *Log) BytesAfter(index uint64) int64 { return l.size.after(index) }
@@ -291,8 +291,8 @@ func (l *Log) FreeBytes() int64 {
 	return 0
 }
 
-// CountNewestEntriesWithin returns how many of the newest entries fit into limit bytes. The result is at least 1.
-func (l *Log) CountNewestEntriesWithin(limit int64) uint64 { return l.size.trailing(limit) }
+// CountNewestEntriesThatFit returns how many of the newest entries fit into limit bytes. The result is at least 1.
+func (l *Log) CountNewestEntriesThatFit(limit int64) uint64 { return l.size.trailing(limit) }
 
 // WriteLatencies returns the latencies of appends, including fsync.
 func (l *Log) WriteLatencies() Histogram { return readHistogram(l.times) }

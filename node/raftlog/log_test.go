@@ -37,7 +37,7 @@ func openLog(t *testing.T, path string) *Log {
 // newLog returns a log with the entries 1..last, for a node with the given durable index.
 func newLog(t *testing.T, last, durable uint64) *GuardedLog {
 	t.Helper()
-	g := openLog(t, filepath.Join(t.TempDir(), FileName)).Guard(fakeNode{durable: durable})
+	g := openLog(t, filepath.Join(t.TempDir(), FileName)).AsGuardedLog(fakeNode{durable: durable})
 	if last > 0 {
 		store(t, g, 1, last, 1)
 	}
@@ -91,7 +91,7 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 
 // GuardedLog lets Raft delete old entries only up to the state's durable index. An attempt to delete a suffix with applied
 // entries stops the node. The unguarded cases show the damage that these rules prevent.
-func TestDeleteRangeKeepsUnflushedAndAppliedEntries(t *testing.T) {
+func TestDeleteRangeSafetyChecks(t *testing.T) {
 	t.Parallel()
 	const (
 		last    = 2000
@@ -202,7 +202,7 @@ func TestIsFullRecognisesDiskFullErrors(t *testing.T) {
 }
 
 // A write error other than a full disk is fatal, and the log refuses all later writes.
-func TestPermanentWriteErrorStopsLog(t *testing.T) {
+func TestPermanentWriteErrorIsFatal(t *testing.T) {
 	t.Parallel()
 	var fatalErr error
 	s := newLog(t, 3, 3)
@@ -288,7 +288,7 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 
 // If the directory cannot be synced, a crash may leave either the old or the new file in place. So the log must not acknowledge
 // any write that only one of them holds.
-func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
+func TestDirectorySyncErrorDuringRewriteIsFatal(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)
 	var fatalErr error
@@ -361,7 +361,7 @@ func TestCorruptEntryStopsNodeBeforeRaftReadsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s := openLog(t, l.path).Guard(fakeNode{committed: 2})
+	s := openLog(t, l.path).AsGuardedLog(fakeNode{committed: 2})
 	var fatalErr error
 	s.fail = func(err error) { fatalErr = err }
 	if err := s.GetLog(2, new(raft.Log)); err != raft.ErrLogNotFound || fatalErr != nil {

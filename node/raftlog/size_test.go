@@ -9,7 +9,7 @@ import (
 
 // sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained() returns the total, and
 // trailing(limit) returns how many of the newest entries fit into the limit.
-func TestSizeEstimateFindsHowManyEntriesFit(t *testing.T) {
+func TestRaftLogSizeEstimate(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
 	s.start(0, 0, 0) // an empty log
@@ -69,7 +69,7 @@ func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 		}
 
 		used := usedBytes(t, s.Log)
-		if got := s.Bytes(); got < used*3/4 || got > used*3/2 {
+		if got := s.SizeBytes(); got < used*3/4 || got > used*3/2 {
 			t.Errorf("%d entries of %d bytes: the estimate is %d bytes, want 0.75 to 1.5 times the %d in use", n, size, got, used)
 		}
 	}

@@ -31,7 +31,7 @@ const retryFull = 200 * time.Millisecond
 func (s stable) Set(key, value []byte) error {
 	old, err := s.Get(key)
 	unchanged := err == nil && bytes.Equal(old, value)
-	stillZero := errors.Is(err, boltlog.ErrNoValue) && bytes.Equal(value, bigEndian(0)) // Raft reads a missing key as 0
+	stillZero := errors.Is(err, boltlog.ErrKeyNotFound) && bytes.Equal(value, bigEndian(0)) // Raft reads a missing key as 0
 	if unchanged || stillZero {
 		return nil
 	}

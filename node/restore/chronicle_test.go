@@ -197,7 +197,7 @@ func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixt
 
 	f := c.newRestore(c.t, files)
 	f.KeyFiles = nil
-	f.Trust = Trust{Keys: []KeySource{keySource(key)}, HasKey: true}
+	f.Trust = TrustConfig{Keys: []KeySource{keySource(key)}, HasKey: true}
 	return f
 }
 

@@ -51,8 +51,8 @@ func (e *fileEntry) needsCheckpoint() bool {
 
 // entryQueue batches the entries that have been read, and applies them to the restored state.
 type entryQueue struct {
-	store *fsm.Draft
-	trust Trust
+	store *fsm.RestoreDraft
+	trust TrustConfig
 	now   time.Time
 
 	waiting []*fileEntry // unapplied entries, all from one file
@@ -121,7 +121,7 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 		q.lastTime = max(q.lastTime, e.batch.Time)
 	}
 	if last.isCheckpoint() && results[len(group)-1][0].Err == nil {
-		q.evidence.addCheckpoint(q.store.Log().Published(), last.before)
+		q.evidence.addCheckpoint(q.store.Log().CurrentPublication(), last.before)
 	}
 
 	if q.tape == nil {
@@ -153,7 +153,7 @@ func (q *entryQueue) dropTape() error {
 	return err
 }
 
-func applyEntries(store *fsm.Draft, entries []state.Entry) ([][]state.Result, error) {
+func applyEntries(store *fsm.RestoreDraft, entries []state.Entry) ([][]state.Result, error) {
 	if err := store.DiskError(); err != nil {
 		return nil, diskError(err)
 	}

@@ -24,7 +24,7 @@ func newFederation(t *testing.T, clusterVersion uint32) *federation {
 	f := &federation{chronicle: newChronicle(t, clusterVersion), abroad: foundChronicle(t, "xy", clusterVersion),
 		providerKey: testkit.Key()}
 	trust, err := proof.ParseTrust(fmt.Appendf(nil, "log %s\nlog %s\nquorum none",
-		f.store.Log().Published().Key, f.abroad.store.Log().Published().Key))
+		f.store.Log().CurrentPublication().Key, f.abroad.store.Log().CurrentPublication().Key))
 	check(t, err)
 	f.rootZone, f.abroad.rootZone = trust, trust
 

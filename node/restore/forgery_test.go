@@ -103,7 +103,7 @@ func logEntriesOf(t *testing.T, store *state.Store, upTo registry.Millis) (leave
 // A forger tampers with one entry, and the operator follows any advice in the errors. The restore must either fail, or match the
 // honest history up to the recovery point, with valid signatures in all records. Only --unverified may yield an unproved recovery
 // point.
-func TestRestoreNeverAcceptsForgedHistoryAsProved(t *testing.T) {
+func TestRestoreNeverReportsForgedHistoryAsVerified(t *testing.T) {
 	outcomes := map[string]int{}
 	for seed := range uint64(10) {
 		random := rand.New(rand.NewPCG(seed, 0))

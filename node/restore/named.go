@@ -42,8 +42,8 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 		if len(r.Changes) == 0 {
 			around = r.listBeside(ctx)
 		}
-		timelines := around.WithSeriesPrefix(backups.RegistrySeries(h.Country, "")).Timelines()
-		if doubt := TimelineConflict(st.Timelines(), timelines); doubt != "" && r.Timeline == "" {
+		timelines := around.WithSeriesPrefix(backups.RegistrySeriesName(h.Country, "")).Timelines()
+		if doubt := DescribeTimelineConflict(st.Timelines(), timelines); doubt != "" && r.Timeline == "" {
 			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
 		}
 
@@ -72,7 +72,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 
 // extentOf returns the last Raft index and time that a named backup and its change files reach.
 func extentOf(timeline string, h archive.Header, changes []backups.ChangeFile) backups.Timeline {
-	t := backups.Timeline{ID: timeline, Owner: strings.TrimSuffix(backups.RegistrySeries(h.Country, ""), "-"), Index: h.Index, Last: h.Created}
+	t := backups.Timeline{ID: timeline, Owner: strings.TrimSuffix(backups.RegistrySeriesName(h.Country, ""), "-"), Index: h.Index, Last: h.Created}
 	for _, f := range changes {
 		t.Index = max(t.Index, f.Last)
 		if f.Time.After(t.Last) {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestRestoreOmitsUnprovedWriteButKeepsLaterWrites(t *testing.T) {
+func TestRestoreOmitsOnlyUnverifiableWrites(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	first := c.add(c.zone())
 	c.add(seal())
@@ -51,16 +51,16 @@ func TestRestoreSplitsRaftEntryAtSeal(t *testing.T) {
 
 	f := c.restoreWith(c.logKey)
 	done, err := f.Run(t.Context())
-	size := uint64(c.store.Log().Published().Size)
+	size := uint64(c.store.Log().CurrentPublication().Size)
 	if err != nil || !done.Proved || done.OmittedWrites != 1 || f.store.NextPosition() != size || f.store.SharedPrefix.Position != size ||
-		uint64(f.store.Log().Published().Size) != size {
+		uint64(f.store.Log().CurrentPublication().Size) != size {
 		t.Errorf("got %+v, %v; want the %d entries of the last checkpoint", done, err, size)
 	}
 }
 
 // The registry accepted a policy from its new operator, and therefore rejected a later policy from the old operator. That policy
 // must stay rejected even if the restore omits the new operator's policy.
-func TestOmittingWriteDoesNotReviveRejectedWrite(t *testing.T) {
+func TestRejectedWriteStaysRejectedAfterPartialRestore(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	late := c.policy(c.accreditation, func(p *registry.Policy) { p.PerDay++ })
 	successor := testkit.Key()
@@ -100,7 +100,7 @@ type modelArrival struct {
 func newOutageHistory(t *testing.T, seed uint64) *outageHistory {
 	h := &outageHistory{federation: newFederation(t, 7+uint32(seed%2)), random: rand.New(rand.NewPCG(seed, 1)),
 		arrivals: map[registry.ID]modelArrival{}}
-	h.provedSize = uint64(h.store.Log().Published().Size)
+	h.provedSize = uint64(h.store.Log().CurrentPublication().Size)
 
 	witnessesDown := false
 	for step := range 16 {
@@ -199,7 +199,7 @@ func writesOf(t *testing.T, store *state.Store, without []modelWrite) (writes []
 	return writes
 }
 
-func TestRestoreKeepsAllWritesVerifiableWithoutCheckpoint(t *testing.T) {
+func TestRestoreKeepsVerifiableWritesAfterLastCheckpoint(t *testing.T) {
 	lostKinds := map[state.CommandType]bool{}
 	for n := range uint64(8) {
 		seed := 8*testkit.FaultSeed() + n

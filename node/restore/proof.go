@@ -22,8 +22,8 @@ import (
 
 var errUnknownKey = errors.New("the last checkpoint is signed by a key that this machine does not know")
 
-// Trust configures how a restore authenticates its files.
-type Trust struct {
+// TrustConfig configures how a restore authenticates its files.
+type TrustConfig struct {
 	Keys []KeySource
 
 	// HasKey means that the operator has named a checkpoint key or a trust file, so the files must have a checkpoint.
@@ -99,7 +99,7 @@ func (e *evidence) addCheckpoint(p *state.Publication, before registry.Millis) {
 }
 
 // addResults records the seals and suspect commands in an applied entry.
-func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust Trust, now time.Time) {
+func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust TrustConfig, now time.Time) {
 	if made := entry.batch.Time.Time(); !trust.Unverified && lastbackup.InFuture(made, e.notBefore(now)) {
 		e.note(&finding{entry: entry, what: "is dated in the future, at " + wire.Time(entry.batch.Time).String() +
 			" (check this machine's clock)"})

@@ -33,15 +33,15 @@ func TestRestoreRejectsUnknownCheckpointKey(t *testing.T) {
 	otherCountry := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xa+", 1)
 	laterTimeline := strings.Replace(verifierOf(t, c.logKey), "/xz+", "/xz/1795000000000+", 1)
 	for name, test := range map[string]struct {
-		trust          Trust
+		trust          TrustConfig
 		passes, proved bool
 	}{
-		"another country's log":         {Trust{Keys: []KeySource{KeySourceFromLogKeys([]string{otherCountry})}, HasKey: true}, false, false},
-		"the key under another epoch":   {Trust{Keys: []KeySource{KeySourceFromLogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
-		"no key":                        {Trust{}, false, false},
-		"--unverified":                  {Trust{Unverified: true}, true, false},
-		"a test restore without a key":  {Trust{IsTestRestore: true}, true, false},
-		"a test restore with other key": {Trust{Keys: f.Trust.Keys, HasKey: true, IsTestRestore: true}, false, false},
+		"another country's log":         {TrustConfig{Keys: []KeySource{KeySourceFromLogKeys([]string{otherCountry})}, HasKey: true}, false, false},
+		"the key under another epoch":   {TrustConfig{Keys: []KeySource{KeySourceFromLogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
+		"no key":                        {TrustConfig{}, false, false},
+		"--unverified":                  {TrustConfig{Unverified: true}, true, false},
+		"a test restore without a key":  {TrustConfig{IsTestRestore: true}, true, false},
+		"a test restore with other key": {TrustConfig{Keys: f.Trust.Keys, HasKey: true, IsTestRestore: true}, false, false},
 	} {
 		f.Trust = test.trust
 		if done, err := f.Run(t.Context()); (err == nil) != test.passes || done.Proved != test.proved {
@@ -148,14 +148,14 @@ func TestRestoreRejectsForgedEntryAfterLastTrustedSeal(t *testing.T) {
 
 // Before cluster version 8, even an honest registry could store a bad signature. The restore accepts it if a trusted checkpoint
 // proves that the files were not tampered with.
-func TestRestoreAcceptsBadSignatureUnderTrustedCheckpoint(t *testing.T) {
+func TestRestoreAcceptsBadSignatureIfCheckpointCoversIt(t *testing.T) {
 	c := newChronicle(t, 7)
 	c.add(withBadSignature(c.operation(nil)))
 	c.publish()
 	c.expectState(t, c.restoreWith(c.logKey), c.end())
 }
 
-func TestSuggestedUntilFlagAvoidsBadFile(t *testing.T) {
+func TestErrorForBadChangeFileSuggestsEarlierRestoreTime(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	good := c.add(c.operation(nil))
 	c.now -= 5000

@@ -14,7 +14,7 @@ type backupQueue struct {
 	env       backups.Env
 	plan      backups.Plan
 	waiting   []backups.Backup // best first; never empty
-	postponed map[string]bool  // keyed by path; see backups.IsSkippedForSubstitute
+	postponed map[string]bool  // keyed by path; see backups.IsAbandonedRead
 	firstErr  error
 }
 
@@ -27,7 +27,7 @@ func newBackupQueue(env backups.Env, plan backups.Plan) *backupQueue {
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
-		b.File = b.WithSubstitutes(backups.FilesOf(q.substitutes()))
+		b.File = b.WithSubstitutes(backups.EmbeddedFiles(q.substitutes()))
 	}
 	return b
 }
@@ -62,7 +62,7 @@ func (q *backupQueue) replaceHead(failure error) error {
 	}
 
 	switch {
-	case backups.IsSkippedForSubstitute(failure):
+	case backups.IsAbandonedRead(failure):
 		q.postponed[failed.Path()] = true
 		substitutes = append(substitutes, failed)
 	case errors.Is(failure, registry.Unavailable) && len(substitutes) > 0 && !q.postponed[failed.Path()]:

@@ -53,7 +53,7 @@ func (e *fileError) Unwrap() error { return e.Err }
 // After an error, the state must be discarded. If changes are lost, the error states the latest time that a restore can reach.
 func (r *replayer) run(ctx context.Context) error {
 	r.index, _ = r.store.Applied()
-	r.latest = r.store.LastTime()
+	r.latest = r.store.LastEntryTime()
 	if r.isTooLate(r.latest) {
 		return fmt.Errorf("the backup has entries up to %s, which is after --until: %w", wire.Time(r.latest), errTooLate)
 	}
@@ -146,7 +146,7 @@ func partitionByTimeline(all []backups.ChangeFile, timelines state.Timelines, cr
 type replayer struct {
 	restore *Restore
 	files   []backups.ChangeFile // files from different nodes may overlap
-	store   *fsm.Draft
+	store   *fsm.RestoreDraft
 	result  *Result
 
 	foreign  []backups.ChangeFile // files of unknown timelines; see partitionByTimeline
@@ -156,7 +156,7 @@ type replayer struct {
 	stopped  bool            // the replay reached an entry after Restore.Until
 	unusable []unusableFile
 
-	postponed map[string]bool // the paths of files that were already postponed: see backups.IsSkippedForSubstitute
+	postponed map[string]bool // the paths of files that were already postponed: see backups.IsAbandonedRead
 	suspects  map[string]bool // nodes with a failed file, keyed by backup series
 }
 

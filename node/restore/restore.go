@@ -20,14 +20,14 @@ type Restore struct {
 	*backups.RestoreSelector
 	Country registry.Country // empty if unknown
 	Changes []string         // additional directories or buckets with change files
-	Trust   Trust
+	Trust   TrustConfig
 
 	// NoChanges makes the restore of a named backup ignore the change files in the same directory.
 	NoChanges bool
 
 	// Unpack installs a backup, and returns the header of the final state. It calls prepare on the unpacked state, and leaves
 	// nothing behind if either fails.
-	Unpack func(backup *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error)
+	Unpack func(backup *backups.Reader, prepare func(*fsm.RestoreDraft, archive.Header) error) (archive.Header, error)
 
 	// Progress reports how many change files have been applied, and what fraction of the Raft entries has been replayed.
 	Progress func(done int, share float64)
@@ -44,7 +44,7 @@ func (r *Restore) Run(ctx context.Context) (Result, error) {
 // install unpacks a backup, calls changesFor with the unpacked state, and replays the change files that it returns.
 func (r *Restore) install(ctx context.Context, in *backups.Reader,
 	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done Result, err error) {
-	done.State, err = r.Unpack(in, func(st *fsm.Draft, h archive.Header) error {
+	done.State, err = r.Unpack(in, func(st *fsm.RestoreDraft, h archive.Header) error {
 		done.Backup = h
 		files, err := changesFor(st.Store, h)
 		if err != nil {
@@ -60,7 +60,7 @@ func (r *Restore) install(ctx context.Context, in *backups.Reader,
 
 // plan chooses the files to restore. A restore, a test restore and PrintPlan all use it.
 func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
-	plan, err := r.Plan(ctx, backups.RegistrySeries(r.Country, ""), r.Changes...)
+	plan, err := r.Plan(ctx, backups.RegistrySeriesName(r.Country, ""), r.Changes...)
 	if err != nil {
 		return plan, err
 	}
@@ -79,7 +79,7 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	}
 
 	if len(r.KeyFiles) > 0 {
-		plan.PreferEncrypted()
+		plan.PreferEncryptedBackup()
 	}
 	return plan, nil
 }
@@ -127,7 +127,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 
 	queue := newBackupQueue(r.Env, plan)
 	for {
-		err := r.CheckKeys(ctx, queue.head().File)
+		err := r.CheckCanDecrypt(ctx, queue.head().File)
 		if err == nil {
 			break
 		}
@@ -189,7 +189,7 @@ func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b bac
 // firstOpened returns the first file that the keys can decrypt, or else the first error.
 func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (_ backups.ChangeFile, firstErr error) {
 	for _, f := range files {
-		err := r.CheckKeys(ctx, f.File)
+		err := r.CheckCanDecrypt(ctx, f.File)
 		if err == nil {
 			return f, nil
 		}
@@ -252,7 +252,7 @@ func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backup
 	defer in.Close()
 
 	return r.install(ctx, in, func(st *state.Store, _ archive.Header) ([]backups.ChangeFile, error) {
-		if doubt := TimelineConflict(st.Timelines(), plan.Earlier); doubt != "" {
+		if doubt := DescribeTimelineConflict(st.Timelines(), plan.Earlier); doubt != "" {
 			return nil, backups.AmbiguousTimelineError("nothing was restored: "+doubt, append(plan.Earlier, plan.Timeline))
 		}
 		return plan.Changes, nil

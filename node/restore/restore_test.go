@@ -11,7 +11,7 @@ import (
 )
 
 // A restore works around overlapping and bad files. See history.write for the file notation.
-func TestRestoreWorksAroundOverlappingAndBadFiles(t *testing.T) {
+func TestChangeFileSelection(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files, further string // files in the destination, and in a second directory
@@ -80,7 +80,7 @@ func TestRestoreRejectsBrokenChainOfChangeFiles(t *testing.T) {
 	}
 }
 
-func TestNamedBackupIsRestoredWithAdjacentChangeFiles(t *testing.T) {
+func TestRestoreAppliesChangeFilesFromBackupDirectory(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files     string
@@ -106,7 +106,7 @@ func TestNamedBackupIsRestoredWithAdjacentChangeFiles(t *testing.T) {
 	}
 }
 
-func TestChangesFlagOverridesDefaultDirectory(t *testing.T) {
+func TestChangeFileDirectoryCanBeOverridden(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-3 3-6")
 	f.nameBackup()
@@ -153,7 +153,7 @@ func TestRestoreWithKeyWarnsOncePerUnencryptedFile(t *testing.T) {
 	}
 }
 
-func TestUnusedUnencryptedFilesShareOneWarning(t *testing.T) {
+func TestRestoreWarnsOnceAboutSkippedPlaintextFiles(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-1 1-2 2-3 0-3:encrypted 3-4:encrypted")
 
@@ -178,7 +178,7 @@ func TestForkedOrUnrelatedTimelinesAreDetected(t *testing.T) {
 		"its parent went on":   {backups.Timeline{ID: lineage[0], Last: timeOf(11)}, "side by side"},
 		"unrelated":            {backups.Timeline{ID: "0123456789ab", Last: timeOf(1)}, "does not continue"},
 	} {
-		got := TimelineConflict(timelines, []backups.Timeline{test.timeline})
+		got := DescribeTimelineConflict(timelines, []backups.Timeline{test.timeline})
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}

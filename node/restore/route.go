@@ -33,7 +33,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 		r.suspects[f.Series] = true
 
 		switch {
-		case backups.IsSkippedForSubstitute(err):
+		case backups.IsAbandonedRead(err):
 			r.postponed[f.Path()] = true
 		case errors.Is(err, registry.Unavailable) && len(r.substitutes(failed)) > 0:
 			return nil // the substitutes were unavailable too, throughout the retry period
@@ -66,7 +66,7 @@ func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	if r.postponed[step[0].Path()] {
 		return nil
 	}
-	return backups.FilesOf(step[1:])
+	return backups.EmbeddedFiles(step[1:])
 }
 
 // applySteps applies the preferred (first) change file of each step. If that file fails verification, it returns the step with

@@ -23,7 +23,7 @@ var maxIdleTapeBytes = 64 << 20
 // since. It is on disk, because a registry can go for days without a checkpoint. Rereading the change files would be unsafe: they
 // may have been replaced since they were verified.
 type tape struct {
-	store   *fsm.Draft
+	store   *fsm.RestoreDraft
 	file    vfs.File
 	buffer  *bufio.Writer
 	encoder *gob.Encoder
@@ -46,7 +46,7 @@ func outcomeOf(r state.Result) outcome {
 	return outcome{Changed: r.Err == nil && !r.Duplicate || r.MorePages, Partial: r.MorePages, Record: r.ID}
 }
 
-func startTape(store *fsm.Draft) (*tape, error) {
+func startTape(store *fsm.RestoreDraft) (*tape, error) {
 	file, err := store.SetSavepoint()
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (t *tape) rewind() error {
 	if err := t.buffer.Flush(); err != nil {
 		return err
 	}
-	return t.store.Rewind()
+	return t.store.RollBackToSavepoint()
 }
 
 // entries yields the recorded entries. Call rewind first.

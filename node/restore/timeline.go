@@ -33,9 +33,9 @@ func TimelineIDs(timelines state.Timelines) (ids []string) {
 	return ids
 }
 
-// TimelineConflict returns "" if the state's timeline descends from all the stored timelines. Otherwise one of the stored
+// DescribeTimelineConflict returns "" if the state's timeline descends from all the stored timelines. Otherwise one of the stored
 // timelines may be the one in production, and the result explains why.
-func TimelineConflict(timelines state.Timelines, stored []backups.Timeline) string {
+func DescribeTimelineConflict(timelines state.Timelines, stored []backups.Timeline) string {
 	if len(timelines) == 0 { // cluster version 1 has no timelines
 		return ""
 	}

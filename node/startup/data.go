@@ -175,7 +175,7 @@ func (d *Data) RegistryID() []byte {
 }
 
 // notFound reports whether err means that a key is missing from Raft's stable store.
-func notFound(err error) bool { return errors.Is(err, boltlog.ErrNoValue) }
+func notFound(err error) bool { return errors.Is(err, boltlog.ErrKeyNotFound) }
 
 // wipeAdvice is appended to the error for a damaged record in Raft's stable store. It tells the operator how to replace the
 // node's data.

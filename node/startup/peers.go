@@ -85,7 +85,7 @@ func (o *Peers) members() raft.Configuration { return o.phase.Load().members() }
 // Call calls a method on the named node and decodes the result into reply, which may be nil.
 func (o *Peers) Call(ctx context.Context, name, method string, request, reply any) error {
 	if o.Links == nil {
-		return peerrpc.Unavailable("node %s cannot be asked: this node is alone", name)
+		return peerrpc.Unavailablef("node %s cannot be asked: this node is alone", name)
 	}
 
 	// Closing this node cancels the call.
@@ -101,10 +101,10 @@ func (o *Peers) Call(ctx context.Context, name, method string, request, reply an
 	return err
 }
 
-// Outage returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if that
+// OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if that
 // call got a response, or is older than outageTTL. Outage makes the cause available to the operator, so code that uses Call may
 // ignore Call's error.
-func (o *Peers) Outage(name string) (time.Duration, error) { return o.outages.of(name) }
+func (o *Peers) OutageDuration(name string) (time.Duration, error) { return o.outages.of(name) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
 // among the learned peers. Because the settings take precedence, an operator can move all nodes to new addresses at once.

@@ -42,7 +42,7 @@ func (d *Data) survivor() (SurvivorInfo, error) {
 
 // hasCheckpoint reports whether there is a signed checkpoint in the state, or in a Raft entry that is not applied yet.
 func (d *Data) hasCheckpoint() (bool, error) {
-	if log := d.State.Log(); log.Published() != nil || len(log.FormerCheckpoints()) > 0 {
+	if log := d.State.Log(); log.CurrentPublication() != nil || len(log.EarlierTimelineCheckpoints()) > 0 {
 		return true, nil
 	}
 

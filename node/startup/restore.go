@@ -25,10 +25,10 @@ import (
 // Raft log. It implements cluster.Restore, which validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
-	if NeverJoined(cfg, dir) {
-		// Create RestoringFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
+	if HasNeverJoinedCluster(cfg, dir) {
+		// Create RestoreMarkerFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
 		// during the deletion, the next restore deletes the rest.
-		if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
+		if err := vfsutil.Replace(filepath.Join(dir, RestoreMarkerFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
 	}
@@ -51,12 +51,12 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 			dir))
 	}
 
-	if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
+	if err := vfsutil.Replace(filepath.Join(dir, RestoreMarkerFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
 	var shared *fsm.HistoryPrefix
 	if prepare := o.Prepare; prepare != nil {
-		o.Prepare = func(draft *fsm.Draft, h archive.Header) error {
+		o.Prepare = func(draft *fsm.RestoreDraft, h archive.Header) error {
 			err := prepare(draft, h)
 			shared = draft.SharedPrefix
 			return err
@@ -72,18 +72,18 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		err = confirmClock(cfg)
 	}
 
-	// If the restore failed before it installed anything, the directory is still clean, so RestoringFile can be removed.
+	// If the restore failed before it installed anything, the directory is still clean, so RestoreMarkerFile can be removed.
 	if installed && err != nil {
-		return h, err // RestoringFile stays, so the next restore removes the incomplete data
+		return h, err // RestoreMarkerFile stays, so the next restore removes the incomplete data
 	}
 
-	err = errors.Join(err, os.Remove(filepath.Join(dir, RestoringFile)))
+	err = errors.Join(err, os.Remove(filepath.Join(dir, RestoreMarkerFile)))
 	return h, errors.Join(err, vfsutil.SyncDir(vfs.Default, dir))
 }
 
-// NeverJoined reports whether dir holds only the empty Raft log and state of a node that was started, but never became a member
+// HasNeverJoinedCluster reports whether dir holds only the empty Raft log and state of a node that was started, but never became a member
 // of a cluster. It returns false if anything cannot be read.
-func NeverJoined(cfg Config, dir string) bool {
+func HasNeverJoinedCluster(cfg Config, dir string) bool {
 	path := filepath.Join(cfg.Dir, raftlog.FileName)
 	if _, err := os.Stat(path); err != nil {
 		return false
@@ -115,13 +115,13 @@ func NeverJoined(cfg Config, dir string) bool {
 	return applied == 0
 }
 
-// RestoringFile exists while a restore is under way. If it exists at start, the restore failed or was
+// RestoreMarkerFile exists while a restore is under way. If it exists at start, the restore failed or was
 // interrupted, and the data beside it are incomplete.
-const RestoringFile = "restoring"
+const RestoreMarkerFile = "restoring"
 
 // RestoreInterrupted reports whether a restore into dir was begun and did not complete.
 func RestoreInterrupted(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, RestoringFile))
+	_, err := os.Stat(filepath.Join(dir, RestoreMarkerFile))
 	return err == nil
 }
 
@@ -134,7 +134,7 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
-// createRestoredLog creates an empty Raft log that records the restore. shared is fsm.Draft.SharedPrefix.
+// createRestoredLog creates an empty Raft log that records the restore. shared is fsm.RestoreDraft.SharedPrefix.
 func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
@@ -174,7 +174,7 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared 
 // registry's last entry, because the clock may have jumped. After the restore of an old backup, such a gap is expected.
 func confirmClock(cfg Config) error {
 	noLastEntry := func() registry.Millis { return 0 }
-	w, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, noLastEntry)
+	w, err := clock.NewMonitor(cfg.Dir, cfg.Name, cfg.Clock, noLastEntry)
 	if err != nil {
 		return err
 	}

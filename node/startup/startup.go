@@ -118,9 +118,9 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 		return peerrpc.Respond(ctx, request, hello)
 	}
 	if b.rolledBack {
-		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailable("node %s has an older copy of its data", b.cfg.Name))
+		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailablef("node %s has an older copy of its data", b.cfg.Name))
 	}
-	return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
+	return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailablef("node %s is still starting", b.cfg.Name))
 }
 
 // hello serves the hello call. q.HasRun means that the caller is a member of a running cluster that expects this node. This

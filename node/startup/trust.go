@@ -9,8 +9,8 @@ import (
 // This file decides which nodes are treated as members. Neither a certificate nor the settings prove membership: a removed node
 // keeps its certificate, and the settings still list it if it was a founding member.
 
-// Trusts reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft messages.
-func (o *Peers) Trusts(name string) bool {
+// IsPresumedMember reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft messages.
+func (o *Peers) IsPresumedMember(name string) bool {
 	latest := o.members()
 	if name == o.cfg.Name || IsMember(latest, name) {
 		return true
@@ -35,7 +35,7 @@ func (o *Peers) Trusts(name string) bool {
 // Until this node has caught up after a start, it trusts not only members but every node in its settings. Its data may be so old
 // that they name no current member.
 func (o *Peers) TrustsHelloReply(name string) bool {
-	return o.Trusts(name) || !o.caughtUp.Load() && o.isConfigured(name)
+	return o.IsPresumedMember(name) || !o.caughtUp.Load() && o.isConfigured(name)
 }
 
 // isCurrent reports whether the configuration at this index is at least as new as this node's committed one.

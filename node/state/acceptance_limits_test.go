@@ -79,7 +79,7 @@ func TestAcceptancesAreRateLimitedPerStrand(t *testing.T) {
 	})
 }
 
-func TestRevokedProviderCanOnlyWithdraw(t *testing.T) {
+func TestRevokedProviderCanOnlyWithdrawAcceptances(t *testing.T) {
 	withLocalAndForeignProvider(t, func(_ *testing.T, s *strandScenario) {
 		s.home.mustSucceed(s.home.submitStatus(s.vault.id, s.vault.head, registry.OrgSuspended, 1))
 		s.xa.mustSucceed(s.send(true))
@@ -93,7 +93,7 @@ func TestRevokedProviderCanOnlyWithdraw(t *testing.T) {
 
 // A leader of an earlier release may propose acceptances that this release would reject. Once they are committed, every node must
 // apply them.
-func TestCommittedAcceptancesIgnoreLimits(t *testing.T) {
+func TestCommittedAcceptancesAreAppliedDespiteRateLimit(t *testing.T) {
 	n := newNetwork(t)
 	s := newStrandScenario(n, n.xa)
 	n.xa.mustSucceed(n.xa.submitStatus(s.vault.id, s.vault.head, registry.OrgRevoked, 1))

@@ -221,7 +221,7 @@ func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
 
 // An organisation's status follows the operator's status statements and the organisation's own name changes. Each change gets a
 // log entry.
-func TestStatementsAndRenamingUpdateOrganisationStatus(t *testing.T) {
+func TestOrganisationStatusTransitions(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.store.NextPosition()
@@ -300,7 +300,7 @@ func TestStatementsAndRenamingUpdateOrganisationStatus(t *testing.T) {
 
 // The store saves Raft's membership configuration without changing the state hash. The cluster version can neither be lowered nor
 // exceed MaxClusterVersion.
-func TestApplyRaftConfigurationAndClusterVersion(t *testing.T) {
+func TestApplyingClusterMetadata(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	_, before := fx.store.StateHash()

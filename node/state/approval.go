@@ -14,9 +14,9 @@ import (
 // ApplyBatch validates each command separately, so the leader must know in advance that both will be accepted. See "Approvals" in
 // DESIGN.md and in node/cluster/DESIGN.md.
 
-// ApprovalRequest is the command type of an approval. It is used only to call Parse and to forward the approval from a follower
+// ApprovalCommandType is the command type of an approval. It is used only to call Parse and to forward the approval from a follower
 // to the leader, and never appears in a Raft entry.
-const ApprovalRequest CommandType = 255
+const ApprovalCommandType CommandType = 255
 
 // Approval is an organisation's update operation, paired with the "active" status statement that accredits it. Only Parse creates
 // an Approval.

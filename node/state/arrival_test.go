@@ -15,7 +15,7 @@ import (
 // A copy of registry xa that has never seen the passport must reject the passport's return from xb. Otherwise the arrival would
 // stage history pages under an identifier that could still be created in that registry. Purging the staged pages would then
 // destroy the new record.
-func TestReturningPassportIsRejectedIfItNeverLeft(t *testing.T) {
+func TestHomeRegistryRejectsArrivalOfUnknownPassport(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)
 	alice := n.xa.createPassport()
@@ -52,7 +52,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 
 // The proof that closes a passport in its old country includes every version of that country's policy.
 // With 220 more versions, that proof would be too large, so the move is refused at its first step.
-func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
+func TestMoveIsRejectedIfProofWouldBeTooLarge(t *testing.T) {
 	n := newNetwork(t)
 	for range 220 {
 		p := *n.xa.store.Policy()

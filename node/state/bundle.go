@@ -74,7 +74,7 @@ type prover struct {
 	bytes   int          // total size of the entries in bundle
 	step    func() error // called for each entry and strand; an error aborts the proof
 
-	// These fields are used only by Log.Bundles.
+	// These fields are used only by Log.ForEachBundle.
 	omitPolicy bool                        // the policy is proved in a separate bundle
 	providers  map[registry.ID]proof.Bytes // cache of the providers' map proofs
 }
@@ -84,7 +84,7 @@ type prover struct {
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
 		next := l.NextPublishSignal()
-		pub := l.Published()
+		pub := l.CurrentPublication()
 		if pub == nil || pub.subjects == nil {
 			return nil, ErrUnpublished
 		}
@@ -386,7 +386,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 			if err != nil {
 				return err
 			}
-			chain, err := trees.StrandChain(p, subject, opening.Count-1)
+			chain, err := trees.StrandChainHash(p, subject, opening.Count-1)
 			if err != nil {
 				return err
 			}

@@ -11,14 +11,14 @@ import (
 // This file builds proof bundles for many records at once. A bundle has a record's signed history, and the Merkle
 // proofs that tie the history to the published checkpoint (the signed root of the log).
 
-// Bundles proves several records against the same checkpoint, and passes every bundle to the callback. The first bundle proves
+// ForEachBundle proves several records against the same checkpoint, and passes every bundle to the callback. The first bundle proves
 // the history of the registry's policy, skipping its first policyFrom entries. One bundle per record follows, in the order of ids
 // and without the policy. If the callback fails, Bundles returns its error. Any other error has the kind Unavailable, or Conflict
 // if policyFrom is too high.
 //
 // The steps argument limits the work for one record: each history entry and each strand of a passport counts as one step. The
 // callback receives nil for a record that exceeds this limit, that needs more than one page, or for which Bundle would fail.
-func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
+func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
 	_, err := l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
 		p.providers = map[registry.ID]proof.Bytes{}

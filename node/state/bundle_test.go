@@ -83,7 +83,7 @@ func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version regi
 
 	b, err := proof.ParsePages(pages)
 	must(fx.t, err)
-	text, err := proof.TrustOnly(fx.store.Log().Published().Key)
+	text, err := proof.TrustOnly(fx.store.Log().CurrentPublication().Key)
 	must(fx.t, err)
 	trust, err := proof.ParseTrust(text)
 	must(fx.t, err)
@@ -111,7 +111,7 @@ func (a *actor) publishAndProve() {
 	}
 
 	for _, id := range ids {
-		if a.store.Log().Published() != nil && a.record(id).Status != registry.Erased {
+		if a.store.Log().CurrentPublication() != nil && a.record(id).Status != registry.Erased {
 			a.fetchAndVerify(id, provedSubjects{}, "")
 		}
 	}
@@ -142,7 +142,7 @@ func (a *actor) publishAndProve() {
 
 // auditLog replays the published log as an auditor does. An auditor must accept everything that the state machine has accepted.
 func auditLog(s *Store) error {
-	p := s.Log().Published()
+	p := s.Log().CurrentPublication()
 	b, err := s.Log().SubjectBundle(context.Background(), merkle.PolicyKey(string(s.Policy().Country)))
 	if err != nil {
 		return err
@@ -278,7 +278,7 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 		}
 	}
 
-	if p := fx.store.Log().Published(); p != nil {
+	if p := fx.store.Log().CurrentPublication(); p != nil {
 		t.Errorf("got the published checkpoint %s, want none", p.Note)
 	}
 }
@@ -288,7 +288,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.publish()
-	old := fx.store.Log().Published()
+	old := fx.store.Log().CurrentPublication()
 	fx.seal()
 	late := fx.checkpointCommand(fx.unpublished())
 	timeline := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
@@ -296,15 +296,15 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 
 	for range 2 { // the second time after reloading from disk
 		_, due := fx.store.Log().UnpublishedCheckpoint("registry.example")
-		if log := fx.store.Log(); due || log.Published() != nil || !slices.Equal(log.FormerCheckpoints(), []string{old.Note}) {
+		if log := fx.store.Log(); due || log.CurrentPublication() != nil || !slices.Equal(log.EarlierTimelineCheckpoints(), []string{old.Note}) {
 			t.Fatalf("due %v, published %v, former %q, want only the old checkpoint, as a former one",
-				due, log.Published(), log.FormerCheckpoints())
+				due, log.CurrentPublication(), log.EarlierTimelineCheckpoints())
 		}
 		must(t, fx.store.load())
 	}
 
 	fx.publish()
-	if got := fx.store.Log().Published().Origin; old.Origin != "registry.example/qm" ||
+	if got := fx.store.Log().CurrentPublication().Origin; old.Origin != "registry.example/qm" ||
 		got != proof.Origin("registry.example", testCountry, timeline) {
 		t.Errorf("got the origins %s and then %s, want registry.example/qm and then the one of epoch %d", old.Origin, got, timeline)
 	}
@@ -423,7 +423,7 @@ func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 }
 
 // A passport can be proved no matter which records its strands name as providers. Private strands are omitted from its bundle.
-func TestBundleProvesPassportWithAnyProvider(t *testing.T) {
+func TestPassportBundleVerifiesDespiteInvalidProviders(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	alice := fx.createPassport()
@@ -462,7 +462,7 @@ func TestBundleProvesPassportWithAnyProvider(t *testing.T) {
 	subject := merkle.StrandKey(string(alice.id), granted.Text)
 	b, err := fx.store.Log().SubjectBundle(t.Context(), subject)
 	must(t, err)
-	if o, err := merkle.CheckSubject(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil ||
+	if o, err := merkle.VerifyMapProof(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil ||
 		merkle.Type(o.Status) != merkle.TypeAccepted {
 		t.Errorf("granted strand: got %+v, %v, want it accepted", o, err)
 	}

@@ -5,11 +5,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// RequiredPublishedSize returns the size that the published log must reach before Bundle reflects every write that this node has
+// SizeNeededForBundle returns the size that the published log must reach before Bundle reflects every write that this node has
 // applied. It considers only the entries that the bundle depends on: those of the policy, of the record, and of each shown
 // strand's acceptance and local provider. A private strand counts only if q discloses it. Otherwise the wait for publication
 // would reveal that the strand has changed.
-func (l Log) RequiredPublishedSize(id registry.ID, q proof.Query) (uint64, error) {
+func (l Log) SizeNeededForBundle(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
 	r := committed{snap.Snapshot}

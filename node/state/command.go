@@ -59,7 +59,7 @@ func CommandTypeOf(o registry.Signed) CommandType {
 	case *bundledStatement:
 		return o.command
 	case *Approval:
-		return ApprovalRequest
+		return ApprovalCommandType
 	}
 	return CommandTypeForJWSTyp(o.Message().Header().Typ)
 }

@@ -26,8 +26,8 @@ type RecordCounts struct {
 	OldestApplication registry.Millis
 }
 
-// Counts returns the record counts from memory. The organisation counts are as of the last call to UpdateCounts.
-func (s *Store) Counts() RecordCounts {
+// RecordCounts returns the record counts from memory. The organisation counts are as of the last call to UpdateCounts.
+func (s *Store) RecordCounts() RecordCounts {
 	var counts RecordCounts
 	if published := s.orgCounts.published.Load(); published != nil {
 		counts = *published

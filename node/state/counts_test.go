@@ -41,7 +41,7 @@ func checkCounts(t failer, s *Store) RecordCounts {
 		return nil
 	}))
 
-	got := s.Counts()
+	got := s.RecordCounts()
 	if !maps.Equal(got.Passports, passports) || !maps.Equal(got.Organisations, organisations) {
 		t.Fatalf("got counts %+v, but the rows have %v and %v", got, passports, organisations)
 	}
@@ -77,7 +77,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 	// Each scan reads four records. While it runs, the test changes passports before, within and beyond the scanned range.
 	for scan := range 3 {
 		restart()
-		if got := fx.store.Counts().Passports; got != nil {
+		if got := fx.store.RecordCounts().Passports; got != nil {
 			t.Fatalf("before scan %d, the counts are %v, want none", scan, got)
 		}
 
@@ -92,7 +92,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 	// The three rounds have deactivated 9 of the 12 passports. Creating one more makes 4 active.
 	fx.createPassport()
 	restart()
-	if got := fx.store.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
+	if got := fx.store.RecordCounts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
 		t.Errorf("right after a restart, the counts are %v, want 4 active and 9 deactivated", got)
 	}
 
@@ -105,7 +105,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 }
 
 // classOf reads the kind and status from a stored row. That must also work for a row with a list of moves.
-func TestRowOfMovedPassportIsClassified(t *testing.T) {
+func TestClassOfHandlesMovedPassport(t *testing.T) {
 	lineage := lineageRow{
 		Kind:   codeOf(kindCodes, registry.Passport),
 		Status: codeOf(statusCodes, registry.Moved),

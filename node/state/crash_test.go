@@ -147,7 +147,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				_, _, _ = fx.store.History(id, nil, 5)
 				_, _ = fx.store.LogEntries(0, 10)
 				_, _, _ = fx.store.Organisations(OrganisationQuery{Name: "va"})
-				_, _ = fx.store.RecordAtTime(id, fx.store.LastTime())
+				_, _ = fx.store.RecordAtTime(id, fx.store.LastEntryTime())
 			}
 		})
 	}

@@ -45,7 +45,7 @@ func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclo
 
 // Erasing a passport deletes its operations, strands and salts. The passport here has four operations (seq 0 to 3) and two
 // acceptances, so with the erasure it has 7 log entries.
-func TestEraseLeavesOnlyTombstoneAndRemovesSalts(t *testing.T) {
+func TestErasureLeavesOnlyTombstone(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

@@ -117,7 +117,7 @@ func (fx *fixture) propose(commands ...Command) []Result {
 	fx.t.Helper()
 	fx.index++
 	b := Batch{Time: fx.now, Seed: seedOf(fx.index), Commands: commands}
-	data, err := fx.store.EncodeAndCache(&b)
+	data, err := fx.store.EncodeAndCacheBatch(&b)
 	must(fx.t, err)
 	e := Entry{Index: fx.index, Term: 1, Data: data}
 	results, err := fx.store.ApplyBatch([]Entry{e})

@@ -274,7 +274,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 }
 
 // A release that knows only cluster version 6 cannot read these records, and would stop if one were committed.
-func TestBoundedUsesAndLocalhostRequireClusterVersion7(t *testing.T) {
+func TestVersion7FeaturesAreRejectedAtClusterVersion6(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
 		h := readHistory(t, filepath.Join("..", "..", "registry", "testdata", "histories", name))

@@ -229,7 +229,7 @@ func TestForeignAcceptanceAfterKeyIsRetired(t *testing.T) {
 
 // A thief uses a stolen rotation key to add a signing key, and accepts a strand with that key. Undoing the thief's update voids
 // the acceptance.
-func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
+func TestRecoveryInvalidatesAcceptancesSignedByThief(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.createProvider("Vault")
 	d := n.xa.newStrand("purchases", vault.id)
@@ -244,7 +244,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 }
 
 // Undone operations count towards the quota below cluster version 7 (versionWithGrants), as they do on nodes of earlier releases.
-func TestQuotaIncludesUndoneOperationsBeforeVersion7(t *testing.T) {
+func TestQuotaAccountingOfUndoneOperations(t *testing.T) {
 	t.Parallel()
 	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
 		s := openMem(t, vfs.NewMem())

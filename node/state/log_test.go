@@ -192,7 +192,7 @@ func TestNextSealTime(t *testing.T) {
 	wantDue("never sealed", time.Time{}, true)
 	fx.now += 5000
 	fx.seal()
-	sealed := s.LastTime().Time()
+	sealed := s.LastEntryTime().Time()
 	wantDue("nothing since the seal", sealed.Add(time.Minute), true)
 
 	fx.createProvider("Vault")
@@ -201,7 +201,7 @@ func TestNextSealTime(t *testing.T) {
 	wantDue("much since the seal", time.Time{}, true)
 
 	fx.seal()
-	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
+	wantDue("sealed again", s.LastEntryTime().Time().Add(time.Minute), true)
 }
 
 // Backfilling the trees adds no seal, so the first seal is due as soon as the cluster version rises.
@@ -458,7 +458,7 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 
 // When the cluster version is raised, the current policy becomes the log's first policy, even if its version is above 1. If the
 // registry has no policy yet, the log starts with the first one that is set.
-func TestUpgradeStartsLogWithCurrentPolicy(t *testing.T) {
+func TestLogBeginsWithCurrentPolicyAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // the number of policies before the upgrade
 		s := openMem(t, vfs.NewMem())

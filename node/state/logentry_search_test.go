@@ -25,7 +25,7 @@ func TestLogEntriesAfter(t *testing.T) {
 	for range 5 {
 		fx.now = fx.now.Add(time.Minute)
 		fx.createPassport()
-		times = append(times, fx.store.LastTime())
+		times = append(times, fx.store.LastEntryTime())
 	}
 
 	// Query from 1 ms before each entry, with a limit of 2. The count includes the entries beyond the limit.

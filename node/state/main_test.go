@@ -8,6 +8,6 @@ import (
 
 // TestMain limits each property test to 6 random cases.
 func TestMain(m *testing.M) {
-	testkit.UseFixedRapidSample(6)
+	testkit.SetDeterministicRapidFlags(6)
 	m.Run()
 }

@@ -22,8 +22,8 @@ func (s *Store) Metrics() Metrics {
 	return out
 }
 
-// MapMemoryBytes returns the approximate memory use of the Merkle map, the only structure in memory that grows with the state.
+// MerkleMapMemoryBytes returns the approximate memory use of the Merkle map, the only structure in memory that grows with the state.
 // The call takes longer as the map grows.
-func (s *Store) MapMemoryBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
+func (s *Store) MerkleMapMemoryBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
 
 func (s *Store) usage() (vfs.DiskUsage, error) { return s.fs.GetDiskUsage(s.dir) }

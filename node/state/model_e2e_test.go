@@ -11,7 +11,7 @@ import (
 // This file has the exhaustive versions of tests that check only a sample under a plain "go test".
 
 // This runs the two property tests with 60 random histories each.
-func TestStatePropertiesWithLargeSample(t *testing.T) {
+func TestStateInvariantsOnManyRandomHistories(t *testing.T) {
 	testkit.SetRapidChecks(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
@@ -24,7 +24,7 @@ func TestAllSampleHistoriesAtEveryClusterVersion(t *testing.T) {
 }
 
 // A passport survives four moves among three countries, on each of the 16 possible routes.
-func TestPassportSurvivesFourMovesOnAllRoutes(t *testing.T) {
+func TestAllSequencesOfFourCountryMoves(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 1) // every route
 }

@@ -254,7 +254,7 @@ func compareSeals(t failer, entries []LogEntry) {
 	for _, e := range entries {
 		leaf, err := e.Leaf()
 		must(t, err)
-		if root, _, ok := leaf.Seal(); ok {
+		if root, _, ok := leaf.AsSeal(); ok {
 			m, err := merkle.BuildMap(int64(e.Position), openings.rows(), nil)
 			must(t, err)
 			if m.Root() != root {
@@ -294,7 +294,7 @@ func (r *sortedRows) Next() (k merkle.Key, row merkle.Row, err error) {
 		return k, nil, nil
 	}
 	k, r.keys = r.keys[0], r.keys[1:]
-	return k, row.With(0, r.openings[k]), nil
+	return k, row.WithOpening(0, r.openings[k]), nil
 }
 
 // compareStrands checks that the view shows exactly the disclosed strands of the record in force, with their acceptances.

@@ -266,7 +266,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "is moving", errorOf(fx.submitOp(fx.signTransfer(alice, "xc"))))
 
 	// A transfer can be undone until the recovery window ends.
-	fx.now = fx.store.LastTime().Add(registry.DefaultRecoveryWindow) // the last millisecond of the window
+	fx.now = fx.store.LastEntryTime().Add(registry.DefaultRecoveryWindow) // the last millisecond of the window
 	fx.mustRecover(alice, firstKey, alice.head, alice.record())
 
 	// A policy with a longer window delays a pending move.
@@ -345,7 +345,7 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 }
 
 // A history that is too large for one command arrives in pages. No country serves the passport until the last page is applied.
-func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
+func TestMoveOfLongHistoryIsPaginated(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	alice := from.createPassport()
@@ -407,7 +407,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 
 // A passport moves four times among three countries, including back to countries where it was registered before. Along the way,
 // its provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
-func TestPassportSurvivesFourMovesOnSampledRoutes(t *testing.T) {
+func TestSampledSequencesOfFourCountryMoves(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 5) // every fifth of the 16 routes
 }

@@ -63,7 +63,7 @@ func (n *network) all() []*fixture { return []*fixture{n.xa, n.xb, n.xc} }
 // setZone sets the root zone's trust file to lines, followed by the current log key of each country.
 func (n *network) setZone(lines string) {
 	for _, fx := range n.all() {
-		lines += "log " + fx.store.Log().Published().Key + "\n"
+		lines += "log " + fx.store.Log().CurrentPublication().Key + "\n"
 	}
 	var err error
 	n.trust, err = proof.ParseTrust([]byte(lines + "quorum none"))

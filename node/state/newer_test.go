@@ -10,7 +10,7 @@ import (
 
 // If a newer release wrote the state, Open returns an UnknownVersionError. If Open reported corruption instead, the node would
 // tell its operator to replace a healthy state.
-func TestOpenReportsNewerStateAsUnknownVersion(t *testing.T) {
+func TestOpenRejectsStateFromNewerRelease(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s, err := Open("state", Options{FS: fs})

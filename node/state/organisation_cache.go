@@ -28,14 +28,14 @@ func newOrganisationCache() *organisationCache { return new(organisationCache) }
 type organisation struct {
 	registry.ProviderView
 	ref    ref
-	record *registry.Record // only the fields that searches compare; nil if there is no such organisation
-	loaded view.Version     // the version counter just before the record was read
+	record *registry.Record   // only the fields that searches compare; nil if there is no such organisation
+	loaded view.ChangeCounter // the version counter just before the record was read
 	keys   providerKeys
 }
 
 // provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st, the list of
 // counters that the caller's response depends on.
-func (s *Store) provider(id registry.ID, st *view.Stamp) (*organisation, error) {
+func (s *Store) provider(id registry.ID, st *view.ChangeStamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {
 		return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil

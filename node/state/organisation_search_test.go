@@ -136,14 +136,14 @@ func TestNewPolicyInvalidatesCachedViews(t *testing.T) {
 	if fx.store.IsCurrent(v.Stamp) {
 		t.Error("a view from before the policy is current")
 	}
-	if fx.store.IsCurrent(view.Stamp{}) {
+	if fx.store.IsCurrent(view.ChangeStamp{}) {
 		t.Error("Current(zero stamp) = true, want false")
 	}
 }
 
 // A view's stamp tracks the records that the view depends on. This view depends on 12 providers, more than a stamp can hold
 // inline. A change to any of them must still invalidate the view.
-func TestChangeToAnyOfManyProvidersInvalidatesView(t *testing.T) {
+func TestCachedViewInvalidationWithManyProviders(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	var orgs []*org

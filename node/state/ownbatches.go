@@ -24,9 +24,9 @@ type ownBatch struct {
 	batch *Batch
 }
 
-// EncodeAndCache is like Batch.Encode, but also caches b for ApplyBatch. Use it only for a batch that is proposed to Raft
+// EncodeAndCacheBatch is like Batch.Encode, but also caches b for ApplyBatch. Use it only for a batch that is proposed to Raft
 // immediately. Neither b nor the result may be modified afterwards.
-func (s *Store) EncodeAndCache(b *Batch) ([]byte, error) {
+func (s *Store) EncodeAndCacheBatch(b *Batch) ([]byte, error) {
 	data, err := b.Encode()
 	if err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 
 // A store caches the batches that it has encoded, so that the leader need not decode them again. A lookup must pass the same
 // slice, not a copy. The cache returns each batch only once, and its size is bounded.
-func TestEncodedBatchCacheReturnsEachBatchOnce(t *testing.T) {
+func TestEncodedBatchCache(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	encode := func(time registry.Millis) (*Batch, []byte) {
 		b := &Batch{Time: time, Commands: []Command{TickProposal().Command()}}
-		data, err := s.EncodeAndCache(b)
+		data, err := s.EncodeAndCacheBatch(b)
 		must(t, err)
 		return b, data
 	}

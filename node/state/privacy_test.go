@@ -133,7 +133,7 @@ func withBadSignature(t failer, a *registry.Acceptance) *registry.Acceptance {
 }
 
 // Digests are public, so anybody can guess the content of a provider's acceptance. The registry must not confirm a correct guess.
-func TestForgedAcceptanceDoesNotRevealThatRealOneExists(t *testing.T) {
+func TestErrorForForgedAcceptanceDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -167,7 +167,7 @@ func (r *countingReader) NewIter(o *pebble.IterOptions) (*pebble.Iterator, error
 
 // The registry retains a removed disclosure as long as a recover can restore it. Reading a record's history must take the same
 // number of database reads whether a private strand or a decoy was removed.
-func TestHistoryReadCountDoesNotLeakPrivateStrand(t *testing.T) {
+func TestNumberOfDatabaseReadsDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	with, granted := fx.createPassportWithDecoys(fx.createProvider("Vault"), registry.Granted)
@@ -200,7 +200,7 @@ func TestHistoryReadCountDoesNotLeakPrivateStrand(t *testing.T) {
 
 // Anybody can copy a public disclosure into their own record. Log entries for the copy must have a different subject from those
 // for the original strand.
-func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
+func TestCopiedDisclosureHasDifferentSubjectHash(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -227,7 +227,7 @@ func TestWritesAreAcceptedWhileRegistryTimeIsAheadOfClock(t *testing.T) {
 	fx.now += hourMillis
 	d := fx.newStrand("purchases", o.id)
 	fx.createPassport()
-	ahead := fx.store.LastTime()
+	ahead := fx.store.LastEntryTime()
 	fx.now = right
 	p := fx.createPassport(d)
 	fx.mustAccept(o, p.id, d.Digest)

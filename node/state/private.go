@@ -36,7 +36,7 @@ func (s *Store) PrivateView(ask *registry.Ask, now registry.Millis) (*view.Recor
 		return nil, err
 	}
 
-	v, err := s.view(rec, view.Stamp{})
+	v, err := s.view(rec, view.ChangeStamp{})
 	if err != nil {
 		return nil, err
 	}

@@ -119,7 +119,7 @@ func (s *Store) addSealProof(p *Publication) error {
 		return err
 	}
 
-	root, timeline, _ := seal.Seal()
+	root, timeline, _ := seal.AsSeal()
 	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: timeline, Time: registry.Millis(seal.Time())}
 	p.Epoch = timeline
 	p.Time = p.seal.Time.Time()
@@ -181,7 +181,7 @@ func (cur *visibleState) endPublication() {
 
 // sealed reports whether the log's Merkle tree ends in a seal of the current timeline.
 func (cur *visibleState) sealed() bool {
-	_, timeline, ok := cur.lastLeaf.Seal()
+	_, timeline, ok := cur.lastLeaf.AsSeal()
 	return ok && timeline == cur.timelines.Current().Number
 }
 
@@ -197,12 +197,12 @@ func (l Log) Head() (size int64, root merkle.Hash) {
 	return log.Size(), log.Root()
 }
 
-// Published returns the newest checkpoint, or nil if none was published in the current timeline.
-func (l Log) Published() *Publication { return l.s.visible.Load().publication }
+// CurrentPublication returns the newest checkpoint, or nil if none was published in the current timeline.
+func (l Log) CurrentPublication() *Publication { return l.s.visible.Load().publication }
 
 // LatestCheckpoint returns the newest checkpoint of any timeline, or nil if there is none.
 func (l Log) LatestCheckpoint() (*Publication, error) {
-	if p := l.Published(); p != nil {
+	if p := l.CurrentPublication(); p != nil {
 		return p, nil
 	}
 
@@ -233,9 +233,9 @@ func (l Log) NextPublishSignal() <-chan struct{} {
 	return l.s.notifier.published
 }
 
-// FormerCheckpoints returns the last stored checkpoint of each earlier timeline, as signed notes, oldest first. The caller must
+// EarlierTimelineCheckpoints returns the last stored checkpoint of each earlier timeline, as signed notes, oldest first. The caller must
 // not modify the list.
-func (l Log) FormerCheckpoints() []string { return l.s.visible.Load().former }
+func (l Log) EarlierTimelineCheckpoints() []string { return l.s.visible.Load().former }
 
 // UnpublishedCheckpoint returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
 // origin. ok is false if the newest seal is published already, or belongs to an earlier timeline.
@@ -324,7 +324,7 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 // Tile returns a tile (a block of up to 256 hashes or entries) as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
 // is NotFound if the published log does not have the whole tile.
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
-	if p := l.Published(); p == nil || !t.ExistsAtSize(p.Size) {
+	if p := l.CurrentPublication(); p == nil || !t.ExistsAtSize(p.Size) {
 		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint gives the log's current size",
 			t.Path())
 	}

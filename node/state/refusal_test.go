@@ -110,7 +110,7 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 
 // Check stores the head of the provider's record in the command. If that record changes before the command is applied, the
 // command is refused. The caller can then run Check again.
-func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
+func TestApplyRejectsCommandIfProviderRecordHasChanged(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

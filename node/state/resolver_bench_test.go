@@ -62,7 +62,7 @@ func newAgedCountry(b *testing.B) *network {
 	fx.raiseToMaxClusterVersion()
 	fx.publish()
 
-	trust, err := proof.ParseTrust([]byte("log " + fx.store.Log().Published().Key + "\nquorum none"))
+	trust, err := proof.ParseTrust([]byte("log " + fx.store.Log().CurrentPublication().Key + "\nquorum none"))
 	must(b, err)
 	return &network{xa: fx, trust: trust}
 }

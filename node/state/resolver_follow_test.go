@@ -23,7 +23,7 @@ import (
 // A resolver follows the logs of three countries through a random history. After each step, all its results, including their
 // proofs, must equal those of a resolver that fetches the record anew for every lookup. The SEED environment variable selects the
 // history.
-func TestFollowingLogsDoesNotChangeResolverResults(t *testing.T) {
+func TestLogTailingDoesNotAffectResolverResults(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		h := newFollowedHistory(t, (*followedHistory).compareAnswers)
@@ -331,7 +331,7 @@ func (h *followedHistory) restore() {
 	h.xa.mustWithdraw(h.providers[0], p.id, p.strands[0].Digest)
 	h.check()
 
-	h.formerLogs += "log " + h.xa.store.Log().Published().Key + "\n"
+	h.formerLogs += "log " + h.xa.store.Log().CurrentPublication().Key + "\n"
 	backup.now = h.xa.now
 	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
 	backup.publish()

@@ -18,7 +18,7 @@ import (
 // One long-lived resolver caches record histories. After each step of a random history, its results must equal those of a newly
 // created resolver. The new resolvers share one cache, because they need the log entry counts in it to detect a restore or a
 // fork. The SEED environment variable selects the history.
-func TestCachingHistoriesDoesNotChangeResolverResults(t *testing.T) {
+func TestHistoryCacheDoesNotAffectResolverResults(t *testing.T) {
 	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
 		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
 	h.remembering = resolver.New(h, resolver.Options{Now: h.clock})
@@ -210,8 +210,8 @@ func (h *rememberedHistory) restore() {
 	// trust file before and after the restore.
 	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
 	backup.publish()
-	old := "log " + h.xa.store.Log().Published().Key + "\n"
-	h.setZone(h.formerLogs + "log " + backup.store.Log().Published().Key + "\n")
+	old := "log " + h.xa.store.Log().CurrentPublication().Key + "\n"
+	h.setZone(h.formerLogs + "log " + backup.store.Log().CurrentPublication().Key + "\n")
 	h.formerLogs += old
 	h.check()
 

@@ -230,7 +230,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 			n.advance(later)
 			for _, r := range []*resolver.Resolver{warm, n.newResolver()} {
 				if found, _ := n.resolve(r, alice, noError); found.Head != alice.head ||
-					found.Proof.Origin != to.store.Log().Published().Origin {
+					found.Proof.Origin != to.store.Log().CurrentPublication().Origin {
 					t.Errorf("got %+v, want it in %s", found, to.country)
 				}
 			}
@@ -356,7 +356,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 	r := n.newResolver()
 
 	for _, p := range []*person{movedOut, far} {
-		if found, _ := n.resolve(r, p, noError); found.Head != p.head || found.Proof.Origin != n.xc.store.Log().Published().Origin {
+		if found, _ := n.resolve(r, p, noError); found.Head != p.head || found.Proof.Origin != n.xc.store.Log().CurrentPublication().Origin {
 			t.Errorf("got %+v, want it in xc", found)
 		}
 	}
@@ -402,7 +402,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 
 // The resolver last saw two passports in xb, which then leaves the federation. The resolver still finds the passport that has
 // moved back to xa.
-func TestPassportResolvesAfterReturningFromRemovedCountry(t *testing.T) {
+func TestResolverFindsPassportThatLeftRemovedCountry(t *testing.T) {
 	n := newNetwork(t)
 	back := n.xa.createPassport()
 	stayed := n.xa.createPassport()

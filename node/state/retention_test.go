@@ -87,7 +87,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 }
 
 // A removal by the strongest key cannot be undone, so the disclosure is dropped at once.
-func TestRemovalByStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
+func TestIrreversibleRemovalDeletesDisclosureImmediately(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -96,15 +96,15 @@ func TestRemovalByStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	if n := fx.countRows(spaceDisclosure); n != 0 {
 		t.Errorf("%d disclosures are kept, want 0", n)
 	}
-	if fx.store.ErasureIndex() != fx.index {
-		t.Errorf("erasure index %d, want %d", fx.store.ErasureIndex(), fx.index)
+	if fx.store.LastErasureIndex() != fx.index {
+		t.Errorf("erasure index %d, want %d", fx.store.LastErasureIndex(), fx.index)
 	}
 	fx.checkIntegrity()
 }
 
 // A weaker key promotes itself to first rank, and then removes a disclosure. The promotion can still be undone, which would
 // restore a record that has the disclosure. The store must therefore keep the disclosure.
-func TestDisclosureIsKeptWhileUndoCouldRestoreIt(t *testing.T) {
+func TestDisclosureIsRetainedWhileRemovalIsReversible(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -133,7 +133,7 @@ func TestDisclosureIsKeptWhileUndoCouldRestoreIt(t *testing.T) {
 
 // A recover operation immediately drops the disclosures that only the undone operations referred to. It retains, for a new
 // recovery window, the disclosures that the record had before the undone operations.
-func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
+func TestDisclosureRetentionAfterRecoverOperation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -173,7 +173,7 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 }
 
 // If a dropped disclosure is sent again, the strand keeps its acceptance, and the sequence numbers of its log entries continue.
-func TestResentDisclosureKeepsAcceptanceAndSequence(t *testing.T) {
+func TestStrandStaysAcceptedAfterDisclosureIsResubmitted(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -315,7 +315,7 @@ func TestExpiredDisclosuresAreDroppedInSteps(t *testing.T) {
 
 // A weaker key's operation cannot be undone once the strongest key has signed a later one. The store then drops the disclosures
 // that it retained for that undo.
-func TestDisclosuresAreDroppedOnceStrongestKeySigns(t *testing.T) {
+func TestDisclosureIsDeletedWhenRemovalBecomesFinal(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)

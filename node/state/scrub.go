@@ -75,7 +75,7 @@ func (s *Store) ScrubStatus() ScrubStatus {
 }
 
 // BeginScrub begins a scrub pass over all data erased so far, replacing any running pass. It does nothing if the latest pass
-// already covers all erasures. To wipe the data completely, the caller must also truncate the Raft log up to ErasureIndex, and
+// already covers all erasures. To wipe the data completely, the caller must also truncate the Raft log up to LastErasureIndex, and
 // delete older snapshots of the state.
 func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
@@ -84,7 +84,7 @@ func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 	defer s.scrub.stepping.Release(1)
 
 	row := s.scrub.pass.Load().scrubRow
-	through := s.ErasureIndex()
+	through := s.LastErasureIndex()
 	if through <= row.Through {
 		return nil
 	}
@@ -210,7 +210,7 @@ func (s *Store) loadPass() error {
 	// Earlier releases store no pass, but they dequeue each erasure once its data is wiped. So an empty queue means that all
 	// erased data is wiped.
 	if oldest, _, err := s.OldestErasure(); err == nil && oldest == 0 {
-		erasure := s.ErasureIndex()
+		erasure := s.LastErasureIndex()
 		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}
 	}
 	s.scrub.pass.Store(&pass)

@@ -28,7 +28,7 @@ import (
 // These tests cover the erasure scrub, which compacts Pebble's tables until no file contains the bytes of an erased row.
 
 func allQueuedKeys(s *Store) ([][]byte, error) {
-	keys, _, err := s.queuedKeys(0, s.ErasureIndex(), math.MaxInt)
+	keys, _, err := s.queuedKeys(0, s.LastErasureIndex(), math.MaxInt)
 	return keys, err
 }
 
@@ -125,7 +125,7 @@ func (s *scaledStore) filesHold(text string) bool {
 // The erasure scrub removes erased values from all files and keeps the other rows, even across crashes. No single compaction
 // reads more than a quarter of the store. In total, the scrub writes at most three times the store's size, and at most 1 MiB per
 // erasure.
-func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
+func TestIncrementalErasureScrub(t *testing.T) {
 	t.Parallel()
 	for _, erased := range []int{3, maxSelectiveRows + 100} {
 		synctest.Test(t, func(t *testing.T) {
@@ -202,14 +202,14 @@ func TestErasureDuringScrubIsQueuedForNextScrub(t *testing.T) {
 		must(t, s.ScrubStep(t.Context()))
 	}
 
-	must(t, s.DequeueErasures(t.Context(), s.ErasureIndex()))
+	must(t, s.DequeueErasures(t.Context(), s.LastErasureIndex()))
 	if index, _, err := s.OldestErasure(); index != 2 {
 		t.Errorf("the oldest queued erasure is %d (%v), want 2", index, err)
 	}
 }
 
 // The scrub must not report success while a table file with the erased value cannot be deleted.
-func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
+func TestScrubFailsIfObsoleteSSTableCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var failing atomic.Bool
@@ -239,7 +239,7 @@ func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
 
 // A snapshot taken before an erasure can still read the erased value. Every attempt to scrub must therefore wait until the
 // snapshot is closed.
-func TestRepeatedScrubStillWaitsForOldReader(t *testing.T) {
+func TestEveryScrubAttemptWaitsForOpenSnapshot(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newScaledStore(t, vfs.NewMem())

@@ -128,7 +128,7 @@ func TestBadSignatureIsToleratedBeforeClusterVersion8(t *testing.T) {
 
 // The command for an acceptance names a version of the provider's record, and the signature is verified with the key in that
 // version. This must work even if an earlier command in the same ApplyBatch call has just replaced the key.
-func TestAcceptanceIsVerifiedWithPinnedKey(t *testing.T) {
+func TestAcceptanceIsVerifiedAgainstReferencedProviderVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	provider := fx.createProvider("Vault")
@@ -168,7 +168,7 @@ func TestLeaderRejectsCommandCorruptedAfterEncoding(t *testing.T) {
 		if offset%7 != 0 && !strings.ContainsRune(".~", rune(c.Bytes[offset])) {
 			continue
 		}
-		data, err := fx.store.EncodeAndCache(&Batch{Time: fx.now, Commands: []Command{c}})
+		data, err := fx.store.EncodeAndCacheBatch(&Batch{Time: fx.now, Commands: []Command{c}})
 		must(t, err)
 		data[bytes.Index(data, c.Bytes)+offset] ^= 1 << (offset % 8)
 
@@ -182,14 +182,14 @@ func TestLeaderRejectsCommandCorruptedAfterEncoding(t *testing.T) {
 
 // If a corrupt entry stops the followers, their error reports corruption and does not advise an upgrade. The leader keeps
 // running, so that "dcann cluster recover" can use its data.
-func TestLeaderSurvivesCorruptEntryThatStopsFollowers(t *testing.T) {
+func TestCorruptEntryIsFatalOnlyOnFollowers(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)
 
 	for name, offset := range map[string]int{"the payload": 200, "the framing": -3} {
 		holder := newPerson(t)
 		c := fx.checkedCommand(fx.signOp(holder, registry.Create, firstKey, noUndo, holder.record()))
-		data, err := fx.store.EncodeAndCache(&Batch{Time: fx.now, Commands: []Command{c}})
+		data, err := fx.store.EncodeAndCacheBatch(&Batch{Time: fx.now, Commands: []Command{c}})
 		must(t, err)
 		data[bytes.Index(data, c.Bytes)+offset] = 0xff
 

@@ -28,10 +28,10 @@ func slotOf(r ref) uint32 { return binary.BigEndian.Uint32(r[2:]) % versionSlots
 func (t *versionTable) bump(slot uint32) { t[slot].Add(1) }
 
 // read returns the current version of a slot.
-func (t *versionTable) read(slot uint32) view.Version {
-	return view.Version{Slot: slot, Value: t[slot].Load()}
+func (t *versionTable) read(slot uint32) view.ChangeCounter {
+	return view.ChangeCounter{Slot: slot, Value: t[slot].Load()}
 }
 
 // IsCurrent reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
 // or allocations.
-func (s *Store) IsCurrent(st view.Stamp) bool { return st.IsCurrent(s.versions[:]) }
+func (s *Store) IsCurrent(st view.ChangeStamp) bool { return st.IsCurrent(s.versions[:]) }

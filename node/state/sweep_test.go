@@ -115,7 +115,7 @@ func fixedKey(name string) jws.PrivateKey {
 
 // A disclosure is resent while it is queued for the sweep. Its strand must return unchanged: accepted, and with its acceptance
 // count. Otherwise a log entry would repeat a sequence number, and a row would be overwritten.
-func TestDisclosureResentBeforeSweepKeepsAcceptance(t *testing.T) {
+func TestStrandStaysAcceptedIfResubmittedBeforeCleanup(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, MaxClusterVersion)
 	b.sendAgain()

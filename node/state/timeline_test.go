@@ -99,7 +99,7 @@ func TestFirstTimelineBeginsAtClusterVersion2(t *testing.T) {
 }
 
 // A new timeline is refused if its Position or Index lies beyond the end of the registry's log or the Raft log.
-func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
+func TestTimelineCannotBeginBeyondEndOfLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	next := fx.store.NextPosition()

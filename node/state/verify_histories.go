@@ -117,7 +117,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 // loadTrust builds c.trust from the published checkpoint's key, without a witness quorum, and verifies the policy's history. It
 // adds the root zone's keys for other countries and for successor operators.
 func (c *historyChecker) loadTrust(ctx context.Context) error {
-	c.published = c.log.Published()
+	c.published = c.log.CurrentPublication()
 	if c.published == nil {
 		return ErrUnpublished
 	}
@@ -175,7 +175,7 @@ func (c *historyChecker) count(ctx context.Context, rec *record) error {
 	}
 
 	err := c.verifyRecord(ctx, rec)
-	if err != nil && c.published != c.log.Published() { // the log's key or the policy may have changed
+	if err != nil && c.published != c.log.CurrentPublication() { // the log's key or the policy may have changed
 		if err := c.loadTrust(ctx); err != nil {
 			return err
 		}

@@ -34,8 +34,8 @@ func (s *Store) Record(id registry.ID) (*view.Record, error) {
 }
 
 // stamp returns a Stamp for a record and the policy. Call it before reading the record.
-func (s *Store) stamp(r ref) view.Stamp {
-	var st view.Stamp
+func (s *Store) stamp(r ref) view.ChangeStamp {
+	var st view.ChangeStamp
 	st.Include(s.versions.read(policySlot))
 	st.Include(s.versions.read(slotOf(r)))
 	return st
@@ -46,7 +46,7 @@ func notFound(id registry.ID) error {
 }
 
 // view builds the view of the record's current version.
-func (s *Store) view(rec *record, stamp view.Stamp) (*view.Record, error) {
+func (s *Store) view(rec *record, stamp view.ChangeStamp) (*view.Record, error) {
 	l := rec.lineage
 	v := &view.Record{
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
@@ -212,7 +212,7 @@ func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64
 }
 
 // viewAt builds the view of the older version seq.
-func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.Stamp) (*view.Record, error) {
+func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.ChangeStamp) (*view.Record, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 
 // The root zone is the signed list of countries. Its two parts, "root" and "targets", each have a version. The store logs a zone
 // only if it is newer than the last one logged. The cases run in order on one store.
-func TestRootZoneIsLoggedOnlyIfNewer(t *testing.T) {
+func TestOnlyNewerRootZoneIsAppendedToLog(t *testing.T) {
 	t.Parallel()
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
 	defer fx.store.Close()
@@ -52,7 +52,7 @@ func TestRootZoneIsLoggedOnlyIfNewer(t *testing.T) {
 		// The checkpoint predates this proposal, so it proves the zone that was logged before.
 		b, err := fx.store.Log().SubjectBundle(t.Context(), merkle.ZoneKey())
 		must(t, err)
-		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + fx.store.Log().Published().Key))
+		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + fx.store.Log().CurrentPublication().Key))
 		must(t, err)
 		if a, err := proof.Verify(b, trust, nil, b.Seal.Time.Time()); err != nil || a.Zone != last {
 			t.Fatalf("proved: got %+v, %v, want %+v", a, err, last)

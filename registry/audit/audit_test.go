@@ -20,7 +20,7 @@ func trustFileOf(r *rogue.Registry) *proof.Trust {
 }
 
 // ruleEvidence returns an evidence file which claims that the log in v breaks a rule.
-func ruleEvidence(v rogue.View, policies ...proof.Entry) []byte {
+func ruleEvidence(v rogue.Snapshot, policies ...proof.Entry) []byte {
 	file := Evidence{
 		Claim:       Rule,
 		Checkpoints: []string{v.Note},
@@ -72,18 +72,18 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 		"a valid history": {func(r R) {
 			r.UpdateAlice()
 			r.SetAcceptance(false)
-			r.MoveVault("https://a.example/")
+			r.SetVaultEndpoint("https://a.example/")
 			erase(r, 73*time.Hour)
 		}, ""},
 		"a recovery": {func(r R) {
 			r.DeactivateAlice()
-			r.Append(merkle.TypeRecover, keyOf(r.Alice), 2, "")
+			r.AppendLeaf(merkle.TypeRecover, keyOf(r.Alice), 2, "")
 		}, ""},
 		"a restore": {func(r R) {
 			r.Origin += "/5"
 			r.TimelineNumber = 5
 		}, ""},
-		"a reserved leaf type": {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
+		"a reserved leaf type": {func(r R) { r.AppendLeaf(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
 		"a wrong map": {func(r R) {
 			f := r.Fork()
 			r.UpdateAlice()
@@ -95,28 +95,28 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			erase(r, 73*time.Hour)
 			r.UpdateAlice()
 		}, "was already erased"},
-		"an erased organisation": {func(r R) { r.Append(merkle.TypeErase, keyOf(r.Vault), 1, "") }, "erases an organisation"},
+		"an erased organisation": {func(r R) { r.AppendLeaf(merkle.TypeErase, keyOf(r.Vault), 1, "") }, "erases an organisation"},
 		"an update after deactivation": {func(r R) {
 			r.DeactivateAlice()
 			r.UpdateAlice()
 		}, "follows a deactivation"},
-		"a second create": {func(r R) { r.Append(merkle.TypeCreate, keyOf(r.Alice), 1, "") }, "follows 1 earlier entries"},
-		"no create":       {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
+		"a second create": {func(r R) { r.AppendLeaf(merkle.TypeCreate, keyOf(r.Alice), 1, "") }, "follows 1 earlier entries"},
+		"no create":       {func(r R) { r.AppendLeaf(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
 		"a gap in operations": {
-			func(r R) { r.Append(merkle.TypeUpdate, keyOf(r.Vault), 3, "") },
+			func(r R) { r.AppendLeaf(merkle.TypeUpdate, keyOf(r.Vault), 3, "") },
 			"sequence number 3: expected 1",
 		},
 		"an organisation's status twice": {
-			func(r R) { r.Append(merkle.TypeSuspended, keyOf(r.Vault), 1, "") },
+			func(r R) { r.AppendLeaf(merkle.TypeSuspended, keyOf(r.Vault), 1, "") },
 			"sequence number 1: expected 2",
 		},
 		"a strand begun again": {
-			func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") },
+			func(r R) { r.AppendLeaf(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") },
 			"expected 1",
 		},
-		"a record as a strand": {func(r R) { r.Append(merkle.TypeWithdrawn, keyOf(r.Alice), 1, "") }, "a different kind"},
+		"a record as a strand": {func(r R) { r.AppendLeaf(merkle.TypeWithdrawn, keyOf(r.Alice), 1, "") }, "a different kind"},
 		"a foreign policy": {
-			func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") },
+			func(r R) { r.AppendLeaf(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") },
 			"not filed under the policy",
 		},
 		"the old origin":         {func(r R) { r.TimelineNumber++ }, "under its old origin"},
@@ -164,7 +164,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 
 	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
 	wrongRoot.Root[0]++
-	wrongTimeline := large.SealWithProof()
+	wrongTimeline := large.SealAndProof()
 	wrongTimeline.Seal.Epoch++
 
 	both := []string{small.Note, large.Note}
@@ -175,9 +175,9 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size, large))},
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size-1, large))},
 		{Claim: Fork, Checkpoints: []string{small.Note, stranger.Note}},
-		{Claim: Shrink, Seals: []proof.Sealed{large.SealWithProof(), small.SealWithProof()}},
-		{Claim: Restart, Seals: []proof.Sealed{small.SealWithProof(), wrongTimeline}},
-		{Claim: Clock, Seals: []proof.Sealed{small.SealWithProof()}},
+		{Claim: Shrink, Seals: []proof.Sealed{large.SealAndProof(), small.SealAndProof()}},
+		{Claim: Restart, Seals: []proof.Sealed{small.SealAndProof(), wrongTimeline}},
+		{Claim: Clock, Seals: []proof.Sealed{small.SealAndProof()}},
 	} {
 		files = append(files, e.Line())
 	}

@@ -99,7 +99,7 @@ func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 
 // CheckRoot checks that seal, the next leaf, contains the map root that the caller has computed from the subjects.
 func (c *Checker) CheckRoot(seal merkle.Leaf, root merkle.Hash) error {
-	if sealed, _, _ := seal.Seal(); sealed != root {
+	if sealed, _, _ := seal.AsSeal(); sealed != root {
 		return fmt.Errorf("leaf %d of the log %s seals a wrong map (the index of each record's latest change): "+
 			"it records the Merkle root %s, but replaying the entries before it gives %s",
 			c.at.Size, c.origin, sealed, root)
@@ -138,7 +138,7 @@ func (c *Checker) Skip(l merkle.Leaf) {
 // End checks that a checkpoint may end at the last leaf added. That leaf must be a seal. If the log's origin contains a timeline
 // number, the seal must have the same number.
 func (c *Checker) End() error {
-	switch _, timeline, ok := c.at.Last.Seal(); {
+	switch _, timeline, ok := c.at.Last.AsSeal(); {
 	case !ok:
 		return fmt.Errorf("the checkpoint of the log %s at size %d does not end in a seal, "+
 			"the entry that must close each checkpoint",
@@ -153,8 +153,8 @@ func (c *Checker) End() error {
 // addSeal checks a seal's timeline number. A log may begin with seals of earlier timelines only if its origin contains a timeline
 // number.
 func (c *Checker) addSeal(l merkle.Leaf) error {
-	_, timeline, _ := l.Seal()
-	_, before, hasSeal := c.at.Seal.Seal()
+	_, timeline, _ := l.AsSeal()
+	_, before, hasSeal := c.at.Seal.AsSeal()
 	changed := hasSeal && timeline != before
 	if changed && (timeline < before || timeline > c.timelineNumber) {
 		return fmt.Errorf("a seal (map-root entry) of timeline %d follows one of timeline %d: "+

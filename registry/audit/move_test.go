@@ -13,7 +13,7 @@ import (
 
 // An auditor sees only a log's leaves. It must detect an invalid move of a passport between countries from their types, sequence
 // numbers and times alone.
-func TestReplayDetectsInvalidMoveFromLeaves(t *testing.T) {
+func TestAuditRejectsInvalidMoveBetweenCountries(t *testing.T) {
 	t.Parallel()
 	const valid = "<nil>" // how a nil error is printed
 	types := map[byte]merkle.Type{

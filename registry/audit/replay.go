@@ -30,7 +30,7 @@ func (r *Replay) Learn(policies []proof.Entry) { r.rules.Learn(policies) }
 
 // Add checks the next leaves. Any error other than ErrUnknownType describes the rule that the log has broken.
 func (r *Replay) Add(leaves ...merkle.Leaf) error {
-	for some := range slices.Chunk(leaves, merkle.PrefetchLeaves) {
+	for some := range slices.Chunk(leaves, merkle.MaxPrefetchLeaves) {
 		r.subjects.Prefetch(some)
 		for _, l := range some {
 			if err := r.add(l); err != nil {

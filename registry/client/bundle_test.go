@@ -89,7 +89,7 @@ func TestCheckConsistency(t *testing.T) {
 }
 
 // The client requests the latest proof of id, and the server responds to every request with the same bad page.
-func TestBundleRejectsBadPages(t *testing.T) {
+func TestInvalidProofPageIsRejected(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("xa", registry.OpIDOf([32]byte{1}))
 	other := registry.NewID("xa", registry.OpIDOf([32]byte{2}))

@@ -67,7 +67,7 @@ type Client struct {
 	baseURLs baseURLs
 	http     *http.Client
 	options  Options
-	clock    skew.Clock
+	clock    skew.ServerClock
 	hops     int // number of referrals that were followed to reach this registry
 
 	description description
@@ -95,7 +95,7 @@ func New(baseURL string, o Options) (*Client, error) {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	o.UserAgent = cmp.Or(o.UserAgent, "dcann")
 	if o.Transport == nil {
-		o.Transport = outbound.Failover(NewTransport())
+		o.Transport = outbound.WrapWithFailover(NewTransport())
 	}
 
 	return &Client{

@@ -42,7 +42,7 @@ func (c *Client) cachedDescription(ctx context.Context, fetch func() (wire.Regis
 	case <-ctx.Done():
 		return wire.Registry{}, unreachable(c.Base(), ctx.Err())
 	}
-	if !timeutil.Reached(kept.expires) {
+	if !timeutil.IsDue(kept.expires) {
 		return kept.about, nil
 	}
 	if kept.failedAt.After(called) {

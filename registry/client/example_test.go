@@ -34,7 +34,7 @@ func Example() {
 	fmt.Println("country:", bundle.Country())
 	fmt.Println("operations:", len(bundle.Record.Entries))
 
-	node.Fail(registry.NotFound)
+	node.RejectAllRequests(registry.NotFound)
 	_, err = c.Record(ctx, country.Alice)
 	fmt.Println("not found:", errors.Is(err, registry.NotFound))
 	// Output:

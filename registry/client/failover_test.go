@@ -209,7 +209,7 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 }
 
 // Many calls fail at one node at the same time. They must all switch to the next node, and not skip it.
-func TestConcurrentFailoversSkipNoNode(t *testing.T) {
+func TestConcurrentCallsSwitchToSameNode(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		const many = 16

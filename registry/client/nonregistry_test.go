@@ -170,7 +170,7 @@ func TestErrorForWrongSchemeSuggestsCorrectURL(t *testing.T) {
 }
 
 // If the last node tried is down, but an earlier node sent an error response, the error message begins with that response.
-func TestFailoverErrorIncludesEarlierNodesResponse(t *testing.T) {
+func TestErrorMessageAfterFailedFailover(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})

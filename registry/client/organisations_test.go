@@ -59,7 +59,7 @@ func readOrganisations(t *testing.T, c *Client, q wire.OrganisationQuery) (numbe
 	return numbers, next, nil
 }
 
-func TestOrganisationPagingContinuesPastEmptyPagesAnd429s(t *testing.T) {
+func TestOrganisationListPagination(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		matches := []uint64{35, 71, 72, 73, 99}

@@ -84,7 +84,7 @@ func TestWriteOutcomeIsUnknownIfAnyAttemptMayHaveSucceeded(t *testing.T) {
 	}
 }
 
-func TestWriteOutcomeStaysUnknownWhenNextNodeRejectsIt(t *testing.T) {
+func TestWriteOutcomeIsUnknownAfterFailedFailover(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		nodes[0].setHandler(dropConnection)

@@ -113,7 +113,7 @@ func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func
 func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, r.method, r.base+r.path, bytes.NewReader(r.body))
 	if err != nil {
-		return nil, registry.Errorf(registry.Invalid, "request: %s", outbound.Redact(err.Error()))
+		return nil, registry.Errorf(registry.Invalid, "request: %s", outbound.RedactURLsInText(err.Error()))
 	}
 	if r.body == nil {
 		req.Body = nil

@@ -183,7 +183,7 @@ func (p *providerOutage) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestResolveRetriesProviderOutageWithinRateLimit(t *testing.T) {
+func TestRetriesDuringProviderCountryOutage(t *testing.T) {
 	t.Parallel()
 	const rows = 100
 	var ids []registry.ID
@@ -252,7 +252,7 @@ func scriptedBatches(script func(id registry.ID, now time.Duration) string) http
 
 // The deadline is 20 s. For the identifier "down", the server responds with the case's "first" line for 3 s, and then with its
 // "later" line. All other identifiers are found.
-func TestOutageUsesAtMostHalfOfDeadline(t *testing.T) {
+func TestOutageRetriesStopHalfwayToDeadline(t *testing.T) {
 	t.Parallel()
 	provider := registry.NewID("xa", registry.OpIDOf([32]byte{}))
 	withheldLine := `{"id":%q,"status":200,"record":{"strands":[{"provider":"` + string(provider) +
@@ -356,7 +356,7 @@ func unavailableIn(country string) string { return strings.Replace(unavailableLi
 
 // The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits a 2
 // s outage.
-func TestResolveRetriesAfterLateOutage(t *testing.T) {
+func TestLookupIsRetriedWhenOutageBeginsLate(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
@@ -433,7 +433,7 @@ func TestCountryOutagesDoNotExhaustResolveDeadline(t *testing.T) {
 
 // One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The retry time for the first
 // identifier ends before the line for the last arrives. The last identifier must still be retried.
-func TestResolveRetriesOutageAtEndOfSlowResponse(t *testing.T) {
+func TestLastLookupInSlowBatchIsRetried(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}

@@ -83,7 +83,7 @@ func TestEventStreamDetectsDivergenceAfterRestore(t *testing.T) {
 
 // A reader starts from a cursor without a timeline number, and receives no event before the stream ends. It must still notice
 // that the registry was restored.
-func TestRestoreIsDetectedWithoutTimelineInCursor(t *testing.T) {
+func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var asked []string
@@ -117,7 +117,7 @@ func TestRestoreIsDetectedWithoutTimelineInCursor(t *testing.T) {
 }
 
 // If a restore has lost the client's last write, the next read fails with a conflict. Later reads succeed.
-func TestReadFailsOnceIfClientsWriteWasLost(t *testing.T) {
+func TestOnlyFirstReadFailsAfterLostWrite(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Value

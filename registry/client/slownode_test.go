@@ -27,7 +27,7 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 
 // Each case gives three nodes a behaviour, calls every method twice, and checks how long that takes on a fake clock.
 // The client tries the next node after 2 seconds without a response.
-func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
+func TestFailoverTiming(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 

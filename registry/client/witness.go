@@ -71,7 +71,7 @@ func (w Witness) request(ctx context.Context, method, path string, content []byt
 	refusal := &registry.Error{
 		Kind:      kind,
 		Detail:    fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text)),
-		Cause:     cause.FromFormatArgs(cause.FromRemoteCode(res.Header.Get(cause.Header)), cause.FromHTTPStatus(res.StatusCode)),
+		Cause:     cause.FromFormatArgs(cause.FromRemoteCode(res.Header.Get(cause.HeaderName)), cause.FromHTTPStatus(res.StatusCode)),
 		RequestID: httpheader.ParseRequestID(res.Header),
 	}
 	if kind == registry.Unavailable {

@@ -24,16 +24,16 @@ func Reason(seq uint64, explanation string) string {
 	return reason
 }
 
-// Is reports whether a status with this reason is a decline.
-func Is(status registry.OrgStatus, reason string) bool {
+// IsDecline reports whether a status with this reason is a decline.
+func IsDecline(status registry.OrgStatus, reason string) bool {
 	_, declined := parse(status, reason)
 	return declined
 }
 
-// Explanation returns the operator's free text from a status's reason. For a decline, that is the part after the operation
+// ExtractExplanation returns the operator's free text from a status's reason. For a decline, that is the part after the operation
 // number. For any other status, it is the whole reason.
-func Explanation(status registry.OrgStatus, reason string) string {
-	if !Is(status, reason) {
+func ExtractExplanation(status registry.OrgStatus, reason string) string {
+	if !IsDecline(status, reason) {
 		return reason
 	}
 

@@ -124,7 +124,7 @@ func TestFrequencyLimitMatchesReferenceModel(t *testing.T) {
 
 // A request must be unexpired, signed by a current key of an active company, and within that company's accreditation. The
 // shop is accredited for purchases for up to 90 days, and the request is valid for ten minutes.
-func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
+func TestRequestValidation(t *testing.T) {
 	cases := []struct {
 		name string
 		edit func(*grant.Ask, *grant.Party, *time.Time)
@@ -253,7 +253,7 @@ func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 }
 
 // The redirect for a denial keeps the company's own query, and returns the state without letting it inject parameters.
-func TestDeniedRedirectEscapesState(t *testing.T) {
+func TestDenialURLEscapesStateParameter(t *testing.T) {
 	a := exampleAsk()
 	a.RedirectURI = "https://shop.example/back?from=mail"
 	a.State = "a&grant=x #y"
@@ -292,7 +292,7 @@ func TestGrantMustMatchRequest(t *testing.T) {
 
 // Receipts are numbered from 0, and each refers to its predecessor. Each map key is a substring of the single expected error, or
 // empty if none is expected.
-func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
+func TestReceiptChainValidation(t *testing.T) {
 	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := receiptChain(grant.EventGranted, grant.EventRevoked)
 	cases := map[string][]*grant.Receipt{
@@ -322,7 +322,7 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 }
 
 // The key is retired at the time of the first receipt. The second is signed a minute later.
-func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
+func TestReceiptIsRejectedIfSignedAfterKeyRetirement(t *testing.T) {
 	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 	record := recordOf(vault, registry.UseSign)
 	record.Keys[0].Retired = new(now.Unix())

@@ -8,6 +8,6 @@ import (
 
 // TestMain limits each property test to 100 random cases.
 func TestMain(m *testing.M) {
-	testkit.UseFixedRapidSample(100)
+	testkit.SetDeterministicRapidFlags(100)
 	m.Run()
 }

@@ -101,7 +101,7 @@ func TestParseSignInVectors(t *testing.T) {
 	}
 }
 
-func TestGrantReuseAtSignInMatchesVectors(t *testing.T) {
+func TestAskCoveredByVectors(t *testing.T) {
 	vectors := signInVectors()
 	permission := func(changes members) (p grant.Permission) {
 		if err := json.Unmarshal(merged(vectors.Permission, changes), &p); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestNormalizeChangesOnlyHighSES256Signatures(t *testing.T) {
+func TestSignatureNormalization(t *testing.T) {
 	key, err := GenerateKey(ES256)
 	if err != nil {
 		t.Fatal(err)

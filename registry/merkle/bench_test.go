@@ -29,8 +29,8 @@ var benchMaps = map[int]func() *benchMap{
 // newBenchMap builds a map of n random subjects.
 func newBenchMap(n int) *benchMap {
 	r := rand.New(rand.NewPCG(1, uint64(n)))
-	f := &benchMap{memStore: newMemStore(12), keys: make([]Key, n)} // 2^12 shards
-	row := Row(nil).With(1, Opening{Count: 1, Status: Active})      // one version, valid from log size 1
+	f := &benchMap{memStore: newMemStore(12), keys: make([]Key, n)}   // 2^12 shards
+	row := Row(nil).WithOpening(1, Opening{Count: 1, Status: Active}) // one version, valid from log size 1
 	for i := range f.keys {
 		f.keys[i] = randomKey(r)
 		f.set(f.keys[i], row)
@@ -161,7 +161,7 @@ func BenchmarkCheckSubject(b *testing.B) {
 		b.ReportAllocs()
 
 		for b.Loop() {
-			if _, err := CheckSubject(proof, f.m.Root(), f.keys[0]); err != nil {
+			if _, err := VerifyMapProof(proof, f.m.Root(), f.keys[0]); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -111,7 +111,7 @@
 //
 // While the registry accepts new writes, it must still be able to prove the published map, and the sealed map that is waiting for
 // cosignatures. The in-memory tree is immutable, so an older [Map] is just a value that the caller still holds. Below that tree,
-// a row keeps the versions that these maps need, and drops the others when it is next written (see [Row.With]). Nothing has to be
+// a row keeps the versions that these maps need, and drops the others when it is next written (see [Row.WithOpening]). Nothing has to be
 // cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the newest map. Update can then roll it back to
 // the published map, given the subjects that have changed since.
 //

@@ -30,6 +30,8 @@ func (e *Error) Error() string { return e.Msg }
 func (e *Error) Unwrap() error { return e.Kind }
 
 // As lets errors.As find cause.FileDamaged in a Damaged error, for this module's health reports. It matches no other target.
-func (e *Error) As(target any) bool { return e.Kind == Damaged && cause.As(cause.FileDamaged, target) }
+func (e *Error) As(target any) bool {
+	return e.Kind == Damaged && cause.MatchAsTarget(cause.FileDamaged, target)
+}
 
 func errorf(k Kind, format string, args ...any) error { return &Error{k, fmt.Sprintf(format, args...)} }

@@ -42,7 +42,7 @@ func Example() {
 		log.Fatal(err)
 	}
 
-	stored := rows{passport, merkle.Row{}.With(registryLog.Size(), opening)}
+	stored := rows{passport, merkle.Row{}.WithOpening(registryLog.Size(), opening)}
 
 	for _, key := range []merkle.Key{passport, merkle.RecordKey("did:dcann:fr:nobody")} {
 		proof, err := m.Prove(key, stored)
@@ -50,7 +50,7 @@ func Example() {
 			log.Fatal(err)
 		}
 		// Anybody who trusts the root can verify the proof.
-		proved, err := merkle.CheckSubject(proof, m.Root(), key)
+		proved, err := merkle.VerifyMapProof(proof, m.Root(), key)
 		fmt.Println(proved.Count, proved.Status == merkle.Active, err)
 	}
 	// Output:

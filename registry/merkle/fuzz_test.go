@@ -23,7 +23,7 @@ func FuzzParseLeaf(f *testing.F) {
 			return
 		}
 		again, err := NewLeaf(l.Type(), l.Subject(), l.Seq(), l.Time(), l.Commitment())
-		if root, timeline, ok := l.Seal(); ok {
+		if root, timeline, ok := l.AsSeal(); ok {
 			again, err = NewSeal(root, timeline, l.Time())
 		}
 		if err != nil || again != l || !bytes.Equal(l.Bytes(), b) {
@@ -99,7 +99,7 @@ func FuzzCheckSubject(f *testing.F) {
 		}
 
 		k := Key(key)
-		o, err := CheckSubject(proof, m.Root(), k)
+		o, err := VerifyMapProof(proof, m.Root(), k)
 		if err != nil {
 			if o != (Opening{}) {
 				t.Errorf("%x: refused, and still returned %+v", proof, o)

@@ -137,8 +137,8 @@ func (l Leaf) Time() int64 { return int64(binary.BigEndian.Uint64(l.b[atTime:]))
 // Commitment returns SHA-256(salt ‖ compact JWS) of the signed object. It is zero for a seal.
 func (l Leaf) Commitment() [32]byte { return [32]byte(l.b[atCommitment:]) }
 
-// Seal returns a seal's map root and timeline number. ok is false if the leaf is not a seal.
-func (l Leaf) Seal() (root Hash, timeline uint64, ok bool) {
+// AsSeal returns a seal's map root and timeline number. ok is false if the leaf is not a seal.
+func (l Leaf) AsSeal() (root Hash, timeline uint64, ok bool) {
 	if l.Type() != TypeSeal {
 		return Hash{}, 0, false
 	}

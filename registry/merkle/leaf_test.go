@@ -30,7 +30,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 }
 
 // An opening summarises the leaves of a subject. Each case lists the types of the leaves, and the resulting status.
-func TestLeafTypesDetermineSubjectStatus(t *testing.T) {
+func TestStatusIsDerivedFromLeafTypes(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		types []Type
@@ -78,9 +78,9 @@ func TestUnneededRowVersionsAreDropped(t *testing.T) {
 	opening := func(n uint64) Opening { return Opening{Count: n, Status: Active} }
 
 	// With takes the log size of the new version, its opening, and the older sizes that must stay readable.
-	row := Row(nil).With(10, opening(1))
-	row = row.With(20, opening(2), 15, 19)
-	row = row.With(30, opening(3), 15, 25)
+	row := Row(nil).WithOpening(10, opening(1))
+	row = row.WithOpening(20, opening(2), 15, 19)
+	row = row.WithOpening(30, opening(3), 15, 25)
 
 	for size, want := range map[int64]uint64{9: 0, 15: 1, 25: 2, 30: 3, 99: 3} {
 		if got := row.At(size).Count; got != want {
@@ -88,18 +88,18 @@ func TestUnneededRowVersionsAreDropped(t *testing.T) {
 		}
 	}
 
-	if got := (Row{}).With(10, opening(1)).With(20, opening(2), 19).At(19).Count; got != 1 {
+	if got := (Row{}).WithOpening(10, opening(1)).WithOpening(20, opening(2), 19).At(19).Count; got != 1 {
 		t.Errorf("just before the second version: count %d, want 1", got)
 	}
 
 	// Sizes 30 and 35 both read the third version, so the first two are dropped.
-	row = row.With(40, opening(4), 30, 35)
+	row = row.WithOpening(40, opening(4), 30, 35)
 	if len(row) != 2*versionSize || row.At(35).Count != 3 {
 		t.Errorf("%d bytes, count %d at 35, want two versions", len(row), row.At(35).Count)
 	}
 
 	// No older size must stay readable, so only the new version remains.
-	row = row.With(50, opening(5))
+	row = row.WithOpening(50, opening(5))
 	if len(row) != versionSize {
 		t.Errorf("%d bytes, want one version", len(row))
 	}

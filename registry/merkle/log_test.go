@@ -151,7 +151,7 @@ func bytesOf(proof []Hash) [][]byte {
 }
 
 // In a log of 1,000 leaves, bad arguments are Invalid, wrong proofs are Unproven, and corrupt storage is Damaged.
-func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
+func TestLogErrorKinds(t *testing.T) {
 	t.Parallel()
 	tiles := tileStore{}
 	leaves := distinctLeaves(1000)

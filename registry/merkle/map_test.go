@@ -111,7 +111,7 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := CheckSubject(proof, m.Root(), k); err != nil || got != contents[k] {
+		if got, err := VerifyMapProof(proof, m.Root(), k); err != nil || got != contents[k] {
 			t.Fatalf("subject %x: proved %+v, %v, want %+v", k, got, err, contents[k])
 		}
 	}

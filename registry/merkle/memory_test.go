@@ -114,7 +114,7 @@ func (c *cursor) Next() (Key, Row, error) {
 // which the rows must stay readable.
 func (m *memStore) write(size int64, changes []Change, kept ...int64) {
 	for _, c := range changes {
-		m.set(c.Key, m.row(c.Key).With(size, c.Opening, kept...))
+		m.set(c.Key, m.row(c.Key).WithOpening(size, c.Opening, kept...))
 	}
 }
 

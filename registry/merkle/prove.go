@@ -10,8 +10,8 @@ const (
 // stepSize is the length of one step in a proof's path: a bit index and the sibling subtree's hash.
 const stepSize = 1 + 32
 
-// Prove returns the proof of a subject's opening, or of its absence, which CheckSubject verifies. The rows must still contain the
-// versions for this map. They can come from any database snapshot that was taken while Row.With was still keeping those versions.
+// Prove returns the proof of a subject's opening, or of its absence, which VerifyMapProof verifies. The rows must still contain the
+// versions for this map. They can come from any database snapshot that was taken while Row.WithOpening was still keeping those versions.
 //
 // The error's kind is Damaged if the rows do not match the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
@@ -64,12 +64,12 @@ func (s *subject) proofHead(k Key) []byte {
 	return append(absent, value[:]...)
 }
 
-// CheckSubject verifies a map proof against root, and returns the subject's opening. It returns the zero Opening if the proof
+// VerifyMapProof verifies a map proof against root, and returns the subject's opening. It returns the zero Opening if the proof
 // shows that the subject is not in the map, which means that it has no log entries. There is only one valid proof for a subject
 // and a root.
 //
 // The error's kind is Invalid for a malformed proof, and Unproven for a proof of another subject or root.
-func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
+func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
 	if len(proof) == 0 {
 		return Opening{}, errorf(Invalid, "the Merkle map proof is empty")
 	}

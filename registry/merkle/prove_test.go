@@ -25,7 +25,7 @@ func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 	return m, contents, store
 }
 
-// CheckSubject refuses a proof of presence or absence after any change: a flipped bit, a forged path, or another root.
+// VerifyMapProof refuses a proof of presence or absence after any change: a flipped bit, a forged path, or another root.
 func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 50, 1000} {
@@ -43,7 +43,7 @@ func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o, err := CheckSubject(proof, m.Root(), k); err != nil || o != contents[k] {
+			if o, err := VerifyMapProof(proof, m.Root(), k); err != nil || o != contents[k] {
 				t.Fatalf("map of %d, key %x: proved %+v, %v, want %+v", n, k, o, err, contents[k])
 			}
 
@@ -61,18 +61,18 @@ func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
 	}
 }
 
-// CheckSubject rejects proofs that hash to their root, but come from a tree that breaks the map's rules.
+// VerifyMapProof rejects proofs that hash to their root, but come from a tree that breaks the map's rules.
 func TestCheckSubjectRejectsProofsFromMalformedTrees(t *testing.T) {
 	t.Parallel()
 	for _, m := range malformedTrees() {
-		_, err := CheckSubject(m.proof, m.root, m.key)
+		_, err := VerifyMapProof(m.proof, m.root, m.key)
 		wantKind(t, err, Invalid)
 	}
 }
 
 func wantRefused(t *testing.T, proof []byte, root Hash, k Key) {
 	t.Helper()
-	o, err := CheckSubject(proof, root, k)
+	o, err := VerifyMapProof(proof, root, k)
 	if !errors.Is(err, Invalid) && !errors.Is(err, Unproven) || o != (Opening{}) {
 		t.Fatalf("%x for %x: got %+v, %v; expected that it is refused", proof, k, o, err)
 	}
@@ -96,7 +96,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 			forged := append([]byte{proofAbsent}, k[:]...)
 			forged = append(forged, value[:]...)
 			forged = append(forged, proof[pathStart(proof):]...)
-			if _, err := CheckSubject(forged, m.Root(), absent); err == nil {
+			if _, err := VerifyMapProof(forged, m.Root(), absent); err == nil {
 				proofs++
 			}
 			wantRefused(t, forged, m.Root(), k)

@@ -23,9 +23,9 @@ func (r Row) At(size int64) Opening {
 // size returns the log size of the row's newest version.
 func (r Row) size() int64 { return int64(binary.BigEndian.Uint64(r)) }
 
-// With returns a new row in which o is the opening from this log size on. The "kept" arguments are the log sizes of the older
+// WithOpening returns a new row in which o is the opening from this log size on. The "kept" arguments are the log sizes of the older
 // maps that must stay provable. With drops the versions that none of these maps needs.
-func (r Row) With(size int64, o Opening, kept ...int64) Row {
+func (r Row) WithOpening(size int64, o Opening, kept ...int64) Row {
 	row := make(Row, 0, (1+len(kept))*versionSize)
 	row = o.append(binary.BigEndian.AppendUint64(row, uint64(size)))
 	for ; len(r) >= versionSize; r = r[versionSize:] {

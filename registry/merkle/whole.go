@@ -84,18 +84,18 @@ func (m *InMemoryMap[T]) Edit(k Key) (*Opening, *T) {
 	return &e.opening, &e.note
 }
 
-// PrefetchLeaves is the maximum number of leaves in one call of Prefetch.
-const PrefetchLeaves = 32
+// MaxPrefetchLeaves is the maximum number of leaves in one call of Prefetch.
+const MaxPrefetchLeaves = 32
 
 // Prefetch warms the CPU cache with the nodes that Edit and Root will need for these leaves' subjects. It changes no result. In a
 // large map, each step of a path is a cache miss. Prefetch walks all paths in lockstep, so that the misses overlap.
 func (m *InMemoryMap[T]) Prefetch(leaves []Leaf) {
-	var positions [PrefetchLeaves]link
+	var positions [MaxPrefetchLeaves]link
 	for i := range positions {
 		positions[i] = m.top
 	}
 
-	var next [2 * PrefetchLeaves]*Hash
+	var next [2 * MaxPrefetchLeaves]*Hash
 	for more := m.Len() > 1; more; {
 		n := 0
 		for i := range leaves {

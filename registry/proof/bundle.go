@@ -51,7 +51,7 @@ type Seal struct {
 // History holds the log entries of one record, or of the policy, with their map proof.
 type History struct {
 	ID      registry.ID `json:"id,omitzero"` // absent for the policy
-	Map     Bytes       `json:"map"`         // map proof: see merkle.CheckSubject
+	Map     Bytes       `json:"map"`         // map proof: see merkle.VerifyMapProof
 	From    uint64      `json:"from,omitzero"`
 	Entries []Entry     `json:"entries,omitempty"`
 	More    bool        `json:"more,omitzero"` // another page follows: see Join

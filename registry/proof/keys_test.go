@@ -19,7 +19,7 @@ type testKey struct {
 }
 
 func key(name string) testKey {
-	k := testKey{PrivateKey: ed25519.NewKeyFromSeed(testkit.Seed(name))}
+	k := testKey{PrivateKey: ed25519.NewKeyFromSeed(testkit.KeySeed(name))}
 	k.public, _ = jws.NewPublicKey(k.PrivateKey.Public())
 	return k
 }

@@ -428,5 +428,5 @@ func (r *rows) Next() (merkle.Key, merkle.Row, error) {
 	if r.at >= len(r.all) {
 		return merkle.Key{}, nil, nil
 	}
-	return r.all[r.at].key, merkle.Row(nil).With(r.size, r.all[r.at].opening), nil
+	return r.all[r.at].key, merkle.Row(nil).WithOpening(r.size, r.all[r.at].opening), nil
 }

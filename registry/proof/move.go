@@ -56,7 +56,7 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	if err := source.policy(&c.Policy); err != nil {
 		return closed{}, err
 	}
-	opening, err := merkle.CheckSubject(c.Map, merkle.Hash(c.Seal.Root), merkle.RecordKey(string(id)))
+	opening, err := merkle.VerifyMapProof(c.Map, merkle.Hash(c.Seal.Root), merkle.RecordKey(string(id)))
 	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // This test checks more random histories than a plain "go test" does.
-func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
+func TestVerifyOnManyRandomHistories(t *testing.T) {
 	testkit.SetRapidChecks(t, 60)
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }

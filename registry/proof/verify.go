@@ -211,7 +211,7 @@ func missing(h *History, s *Subject) error {
 
 // lookUp verifies a subject's map proof and adds the subject to the answer. what names the subject in errors.
 func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, error) {
-	opening, err := merkle.CheckSubject(proof, merkle.Hash(v.seal.Root), k)
+	opening, err := merkle.VerifyMapProof(proof, merkle.Hash(v.seal.Root), k)
 	if err != nil {
 		return nil, wrong("%s: %v", what, err)
 	}

@@ -91,7 +91,7 @@ func TestVerifyProofOfAbsence(t *testing.T) {
 }
 
 // An erased passport is proved without its history, and a verifier that has seen the erasure accepts nothing after it.
-func TestErasureIsProvedWithoutHistoryAndIsFinal(t *testing.T) {
+func TestVerifyProofOfErasure(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	alice := s.verify(s.bundle(s.alice, 0), nil)
@@ -141,7 +141,7 @@ func TestStrandCanBeProvedByMapKey(t *testing.T) {
 }
 
 // An acceptance stays valid only while the provider's record lists the key that signed it.
-func TestAcceptanceLapsesWhenProviderKeyIsStolenOrReplaced(t *testing.T) {
+func TestAcceptanceAfterProviderKeyChange(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {
 		change func(*scene, *registry.Key)
@@ -209,7 +209,7 @@ func TestJoinCombinesPages(t *testing.T) {
 
 // A provider's opening (its summary in the map) is enough to show that the provider's record has changed. After seeing the
 // opening, the client rejects older bundles, and can still extend the history that it verified earlier.
-func TestProviderHistoryCanResumeAfterSummaryProof(t *testing.T) {
+func TestVerificationAfterProviderSuspension(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)

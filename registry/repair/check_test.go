@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func keyOf(name string) jws.PrivateKey { return testkit.SeededKey(testkit.Seed(name)) }
+func keyOf(name string) jws.PrivateKey { return testkit.SeededKey(testkit.KeySeed(name)) }
 
 // withKeys returns a copy of the provider's record with the named rotation keys, strongest first.
 func withKeys(r *rogue.Registry, names ...string) *registry.Record {
@@ -89,7 +89,7 @@ func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
 			play(t, original, test.lost)
 			stored := MarkOf(proveProvider(t, original)).Bytes()
 
-			restored := original.Restore(backup)
+			restored := original.RestoreFromBackup(backup)
 			play(t, restored, test.after)
 			record, _ := proveProvider(t, restored)
 
@@ -101,7 +101,7 @@ func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
 	}
 }
 
-func TestParseRejectsCorruptOrTruncatedMark(t *testing.T) {
+func TestParseRejectsDamagedInput(t *testing.T) {
 	stored := MarkOf(proveProvider(t, rogue.New())).Bytes()
 	for i := range stored {
 		flipped := slices.Clone(stored)

@@ -96,23 +96,23 @@ func statusOf(history *registry.Replay) statusMark {
 	return statusMark{Content: digestOf(fmt.Append(nil, a.Status, a.Seq)), Iat: a.Iat, Epoch: a.Epoch}
 }
 
-// ForDestination converts m into a mark for checking the record in any country that it has since moved to. It keeps only the
+// ForDestinationCountry converts m into a mark for checking the record in any country that it has since moved to. It keeps only the
 // latest operation, because each country counts its own entries. ok is false if m has no operation.
-func (m Mark) ForDestination() (_ Mark, ok bool) {
+func (m Mark) ForDestinationCountry() (_ Mark, ok bool) {
 	abroad := Mark{Opening: arrival, operation: m.operation}
 	abroad.operation.Leaving = false
 	return abroad, m.operation != operationMark{}
 }
 
-// arrival is the placeholder opening that ForDestination uses: one entry, without a hash.
+// arrival is the placeholder opening that ForDestinationCountry uses: one entry, without a hash.
 var arrival = merkle.Opening{Count: 1}
 
-// IsForDestination reports whether m came from ForDestination, in which case its TimelineNumber is meaningless.
-func (m Mark) IsForDestination() bool { return m.Opening == arrival }
+// IsForDestinationCountry reports whether m came from ForDestinationCountry, in which case its TimelineNumber is meaningless.
+func (m Mark) IsForDestinationCountry() bool { return m.Opening == arrival }
 
-// MoveSupersededBy reports whether m ends with a transfer that another country has already logged. The parameter abroad is the
+// IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. The parameter abroad is the
 // mark from that country, and must end with the same transfer or a later operation.
-func (m Mark) MoveSupersededBy(abroad Mark) bool {
+func (m Mark) IsMoveSupersededBy(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }
 

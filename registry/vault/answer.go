@@ -108,7 +108,7 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 		return foreign("the vault", answer)
 	}
 	refusal := p.err(answer.StatusCode)
-	refusal.Cause = cause.FromFormatArgs(refusal.Cause, cause.FromRemoteCode(answer.Header.Get(cause.Header)))
+	refusal.Cause = cause.FromFormatArgs(refusal.Cause, cause.FromRemoteCode(answer.Header.Get(cause.HeaderName)))
 	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
 	refusal.RequestID = httpheader.ParseRequestID(answer.Header)
 	return refusal
@@ -123,7 +123,7 @@ func foreign(vault string, answer *http.Response) error {
 		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
 	}
 
-	e.Cause = cause.FromFormatArgs(e.Cause, cause.FromRemoteCode(answer.Header.Get(cause.Header)))
+	e.Cause = cause.FromFormatArgs(e.Cause, cause.FromRemoteCode(answer.Header.Get(cause.HeaderName)))
 	e.RetryAfter = RetryAfter(answer.Header)
 	e.RequestID = httpheader.ParseRequestID(answer.Header)
 	return e

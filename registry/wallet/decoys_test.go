@@ -23,7 +23,7 @@ func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	return d
 }
 
-func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
+func TestDecoyIsRecognisedOnlyByItsCreator(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.ES256)
 	for range 100 {

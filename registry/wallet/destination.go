@@ -116,7 +116,7 @@ func lastClosingBy(b *proof.Bundle, country registry.Country) (_ proof.Closing, 
 }
 
 func openingInMap(id registry.ID, mapProof proof.Bytes, seal proof.Seal) (merkle.Opening, error) {
-	return merkle.CheckSubject(mapProof, merkle.Hash(seal.Root), merkle.RecordKey(string(id)))
+	return merkle.VerifyMapProof(mapProof, merkle.Hash(seal.Root), merkle.RecordKey(string(id)))
 }
 
 // bundleAtHome starts at the given registry and follows a passport's moves. It returns the unverified bundle from the passport's

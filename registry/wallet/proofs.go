@@ -272,5 +272,5 @@ func Compare(kept, today *proof.Bundle) error {
 }
 
 func openingOf(b *proof.Bundle) (merkle.Opening, error) {
-	return merkle.CheckSubject(b.Record.Map, merkle.Hash(b.Seal.Root), merkle.RecordKey(string(b.Record.ID)))
+	return merkle.VerifyMapProof(b.Record.Map, merkle.Hash(b.Seal.Root), merkle.RecordKey(string(b.Record.ID)))
 }

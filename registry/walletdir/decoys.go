@@ -69,7 +69,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 		p.Say("WARNING: your passport still has the decoys (dummy entries) that other keys added. "+
 			"They cannot be told apart from real strands, since the registry does not show your strands: %v", err)
 		return nil, nil
-	case !inv.Complete():
+	case !inv.IsComplete():
 		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, since %v",
 			errtag.StrandWithheld.Wrap(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
@@ -115,7 +115,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 func (inv *StrandInventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
 	groupSize := map[registry.Digest]int{}
 	seen := map[registry.Digest]bool{}
-	for _, r := range Records(inv.History.Operations()) {
+	for _, r := range RecordsFromOperations(inv.History.Operations()) {
 		came := slices.DeleteFunc(slices.Clone(r.Strands), func(d registry.Digest) bool { return seen[d] })
 		for _, d := range came {
 			groupSize[d] = len(came)

@@ -93,7 +93,7 @@ func PublicEffects(history *registry.Replay, seq uint64) []string {
 // organisation, next.Iat must be set, because that time distinguishes a stolen key from a retired one.
 func (inv *StrandInventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
-	return inv.effects(inv.History.InForce(), next, inv.Complete())
+	return inv.effects(inv.History.InForce(), next, inv.IsComplete())
 }
 
 // effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests in that
@@ -269,5 +269,5 @@ func joined[T ~string](list []T) string {
 
 func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-// ErrDeclined means that the user declined a prompt.
-var ErrDeclined = errors.New("you said no, so nothing was done")
+// ErrPromptDeclined means that the user declined a prompt.
+var ErrPromptDeclined = errors.New("you said no, so nothing was done")

@@ -77,15 +77,15 @@ func (inv *StrandInventory) Fetch(ctx context.Context, c *client.Client, key jws
 
 // signed reports whether any operation has listed a digest.
 func (inv *StrandInventory) signed(digest registry.Digest) bool {
-	return slices.ContainsFunc(Records(inv.History.Operations()),
+	return slices.ContainsFunc(RecordsFromOperations(inv.History.Operations()),
 		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })
 }
 
-// Fetched reports whether Fetch has succeeded.
-func (inv *StrandInventory) Fetched() bool { return inv.stated != nil }
+// IsFetched reports whether Fetch has succeeded.
+func (inv *StrandInventory) IsFetched() bool { return inv.stated != nil }
 
-// Complete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
-func (inv *StrandInventory) Complete() bool {
+// IsComplete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
+func (inv *StrandInventory) IsComplete() bool {
 	return inv.stated != nil && !slices.ContainsFunc(inv.CurrentStrands(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]
 		return !stated
@@ -133,8 +133,8 @@ func HomeCountry(history *registry.Replay) registry.Country {
 	return country
 }
 
-// Records returns the records that operations carry, oldest first.
-func Records(operations []registry.Accepted) (records []*registry.Record) {
+// RecordsFromOperations returns the records that operations carry, oldest first.
+func RecordsFromOperations(operations []registry.Accepted) (records []*registry.Record) {
 	for _, o := range operations {
 		if o.Operation.Record != nil {
 			records = append(records, o.Operation.Record)

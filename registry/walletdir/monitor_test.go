@@ -12,7 +12,7 @@ import (
 )
 
 // The monitor reports a change or an invalid proof at once, and an outage after the grace period. It then sends daily reminders.
-func TestMonitorNotifiesOfChangesAndOutagesWithReminders(t *testing.T) {
+func TestMonitorNotifications(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(1_795_000_000, 0)
 	notices := 0

@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CheckRecoverySheetNotRevived fails if a registry restore has made a replaced recovery sheet valid again. That happens if the
+// CheckOldRecoverySheetIsInvalid fails if a registry restore has made a replaced recovery sheet valid again. That happens if the
 // restore lost the changes that removed the passport's first key. The check looks for those changes in dir's saved proofs.
 // history may be nil.
-func CheckRecoverySheetNotRevived(history *registry.Replay, dir wallet.Dir) error {
-	if FirstKeyLostInRestore(history, dir) == "" {
+func CheckOldRecoverySheetIsInvalid(history *registry.Replay, dir wallet.Dir) error {
+	if StrongestKeyLostInRestore(history, dir) == "" {
 		return nil
 	}
 	return errtag.SheetRevived.Wrap(registry.Errorf(registry.Conflict,
@@ -22,9 +22,9 @@ func CheckRecoverySheetNotRevived(history *registry.Replay, dir wallet.Dir) erro
 		history.InForce().Rotation[0]))
 }
 
-// FirstKeyLostInRestore returns the new first key whose addition a restore has lost. It returns "" if
-// CheckRecoverySheetNotRevived would succeed.
-func FirstKeyLostInRestore(history *registry.Replay, dir wallet.Dir) jws.Multikey {
+// StrongestKeyLostInRestore returns the new first key whose addition a restore has lost. It returns "" if
+// CheckOldRecoverySheetIsInvalid would succeed.
+func StrongestKeyLostInRestore(history *registry.Replay, dir wallet.Dir) jws.Multikey {
 	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
 		return ""
 	}

@@ -128,7 +128,7 @@ func (u UnsignedChange) Sign(key jws.Signer, at time.Time) (*registry.Operation,
 // draftAt returns the draft with its key retirement times moved to the signing time. Leaving them at the time of preparation
 // would backdate them, which declares the keys stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
-	if !RetiresKey(u.Draft.Content) {
+	if !OperationRetiresKey(u.Draft.Content) {
 		return u.Draft
 	}
 
@@ -142,9 +142,9 @@ func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	return &d
 }
 
-// RetiresKey reports whether an organisation's operation retires a key at the operation's iat. A registry rejects such an
+// OperationRetiresKey reports whether an organisation's operation retires a key at the operation's iat. A registry rejects such an
 // operation until that time has come.
-func RetiresKey(op registry.Content) bool {
+func OperationRetiresKey(op registry.Content) bool {
 	if op.Record == nil || op.Record.Kind != registry.Organisation {
 		return false
 	}

@@ -144,7 +144,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		}
 	}
 
-	good := func(s *state) bool { return s != refused && !timeutil.Reached(s.renew) }
+	good := func(s *state) bool { return s != refused && !timeutil.IsDue(s.renew) }
 	if s := a.state.Load(); good(s) {
 		return s, nil
 	}

@@ -105,7 +105,7 @@ func TestRequestIsValidatedBeforeSigning(t *testing.T) {
 	}
 }
 
-func TestAcceptRejectsResponseThatDoesNotMatchRequest(t *testing.T) {
+func TestMismatchedWalletResponseIsRejected(t *testing.T) {
 	s := newScene(t)
 	good := s.request.Approved(s.alice.GiveGrant(s.vault, s.approval()))
 
@@ -140,7 +140,7 @@ func TestAcceptRejectsResponseThatDoesNotMatchRequest(t *testing.T) {
 	s.wantReason(grant.Replaced, errOf(s.accept(first)))
 }
 
-func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
+func TestTokenIsNotRequestedFromUnverifiedProvider(t *testing.T) {
 	s := newScene(t)
 	g := *s.alice.GiveGrant(s.vault, s.approval())
 	var asked atomic.Bool
@@ -271,7 +271,7 @@ func TestTokenIsSentOnlyToGrantedLocations(t *testing.T) {
 	defer elsewhere.Close()
 	other := strings.Replace(elsewhere.URL, "127.0.0.1", "localhost", 1) + "/" + s.path + "/"
 
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		w.Header().Set(vault.HeaderGate, "1")
 		http.Redirect(w, r, other, http.StatusTemporaryRedirect)
@@ -307,7 +307,7 @@ func TestConcurrentReadersRenewRejectedTokenOnce(t *testing.T) {
 
 	// Make the gate count token requests and reject the first token.
 	var tokens atomic.Int64
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, vault.PathToken) {
 			tokens.Add(1)
 		}

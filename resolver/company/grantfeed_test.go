@@ -34,7 +34,7 @@ func TestPollingIdleFeedSendsOneRequest(t *testing.T) {
 
 	// Poll again, with nothing new.
 	var requests atomic.Int64
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		s.vault.Gate.ServeHTTP(w, r)
 	}))

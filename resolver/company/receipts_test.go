@@ -78,7 +78,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	s.AdvanceClock(2 * time.Second)
 	old := v.Keys[0]
 	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
-	v.Serve(v.StartAnotherGate())
+	v.SetHandler(v.StartAnotherGate())
 	v.Keys[0].Retired = new(s.Now().Unix())
 	v.Update()
 	v.Keys = v.Keys[1:]

@@ -151,7 +151,7 @@ func TestRecordLinesWithInvalidUnicodeAreSkipped(t *testing.T) {
 	}
 }
 
-func TestReadingAllRecordsUsesOneAccess(t *testing.T) {
+func TestReadingAllRecordsCountsAsOneAccess(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
 
@@ -186,7 +186,7 @@ func TestReadingAllRecordsUsesOneAccess(t *testing.T) {
 
 	// A rate-limited read is retried, and a damaged file does not prevent the other files from being read.
 	var limited atomic.Bool
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "2026-03.amazon.ndjson") && !limited.Swap(true) {
 			w.WriteHeader(http.StatusTooManyRequests)
 			return
@@ -220,7 +220,7 @@ func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 }
 
-func TestRecordsUseOnlyStrandMatchingTheirShape(t *testing.T) {
+func TestUnrelatedStrandIsNotAccessedForRecords(t *testing.T) {
 	s := newScene(t)
 	email, _ := shape.Find("email")
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)

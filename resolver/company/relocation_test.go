@@ -43,7 +43,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 					s.vault.Update()
 
 					moved := s.vault.StartAnotherGate()
-					s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 						if atOldURL == "nobody" && !strings.Contains(r.URL.Path, "/new") {
 							panic(http.ErrAbortHandler)
 						}
@@ -62,7 +62,7 @@ func TestVaultOutageDoesNotFloodRegistryWithLookups(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		a := s.newAccess()
-		s.vault.Serve(http.NotFoundHandler())
+		s.vault.SetHandler(http.NotFoundHandler())
 
 		before := s.LookupCount(s.vault.ID)
 		for range 10 {

@@ -137,7 +137,7 @@ func read(a *company.Access, location string) error {
 
 // editResponses passes the gate's responses on one route through edit.
 func editResponses(v *gatetest.Vault, route string, edit func(status int, body []byte) (int, []byte)) {
-	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.Contains(r.URL.Path, route) {
 			v.Gate.ServeHTTP(w, r)
 			return

@@ -155,7 +155,7 @@ func TestSignInWithGrant(t *testing.T) {
 
 // A node can prove a change only after its next checkpoint, which a witness can delay. SignIn must not accept a removed key in
 // the meantime.
-func TestSignInRejectsJustRemovedKey(t *testing.T) {
+func TestSignInRejectsRecentlyRemovedKey(t *testing.T) {
 	s := newScene(t)
 	s.askToSignIn(grant.Ask{})
 	neverPublishes := func() http.HandlerFunc {

@@ -41,7 +41,7 @@ func TestGrantStatusWhenVaultHangs(t *testing.T) {
 		g := s.newAccess().Grant()
 		s.wantState(company.Active, g)
 
-		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_ = r.ParseForm() // the server notices a closed connection only after the body is read
 			silence(w, r)
 		}))

@@ -19,7 +19,7 @@ import (
 
 // A successor is a grant that replaces another. An Access follows the chain of successors by itself, even to another
 // vault.
-func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
+func TestSuccessorGrantIsUsedAfterVaultMove(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	first := a.Grant()

@@ -25,7 +25,7 @@ func hasLapsed(s *wire.AccreditationStatus) bool {
 	if s == nil || s.Status == registry.OrgActive {
 		return false
 	}
-	return s.Epoch > 0 && !decline.Is(s.Status, s.Reason)
+	return s.Epoch > 0 && !decline.IsDecline(s.Status, s.Reason)
 }
 
 // scanLapsed returns the lapsed organisations whose name, domain or LEI equals the search text.

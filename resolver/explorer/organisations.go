@@ -57,7 +57,7 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 		return busy
 	}
 
-	found, err := e.list(ctx, c, wire.OrganisationQuery{Name: input.Trim(name), After: after, Limit: perPage})
+	found, err := e.list(ctx, c, wire.OrganisationQuery{Name: input.TrimSpaceAndQuotes(name), After: after, Limit: perPage})
 	switch {
 	case errors.Is(err, errBusy):
 		return busy

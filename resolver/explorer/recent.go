@@ -28,7 +28,7 @@ func (r *recent[V]) get(ctx context.Context, c registry.Country, find func(conte
 	e := stored.(*entry[V])
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if timeutil.Reached(e.until) {
+	if timeutil.IsDue(e.until) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 		e.value = find(ctx)

@@ -53,7 +53,7 @@ func (e visit) find(ctx context.Context, typed, before string) page {
 	}
 
 	// Do not treat a mistyped identifier as a name, because a name search is sent to all countries.
-	name := input.Trim(typed)
+	name := input.TrimSpaceAndQuotes(typed)
 	if name == "" || partOfID.MatchString(name) {
 		return message(http.StatusBadRequest, "Invalid identifier",
 			"An identifier starts with did:dcann: and is 69 characters long. ("+err.Error()+")")

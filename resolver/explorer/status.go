@@ -51,7 +51,7 @@ func decided(status registry.OrgStatus, reason string) orgStatus {
 	switch {
 	case status == registry.OrgActive:
 		s = statusAccredited
-	case decline.Is(status, reason):
+	case decline.IsDecline(status, reason):
 		s = statusDeclined
 	case status == registry.OrgSuspended:
 		s = statusSuspended
@@ -59,6 +59,6 @@ func decided(status registry.OrgStatus, reason string) orgStatus {
 		s = statusRevoked
 	}
 
-	s.Reason = decline.Explanation(status, reason)
+	s.Reason = decline.ExtractExplanation(status, reason)
 	return s
 }

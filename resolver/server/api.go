@@ -117,7 +117,7 @@ func (s *API) notServedByResolver(c *echo.Context) error {
 		c.Set(echo.ContextKeyHeaderAllow, strings.Join(allowed, ", "))
 		return echo.ErrMethodNotAllowed
 	}
-	return lookup.RouteNotServed("a resolver serves only the paths that " +
+	return lookup.NewRouteNotFoundError("a resolver serves only the paths that " +
 		"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")
 }
 
@@ -136,7 +136,7 @@ type missedID struct {
 	id   registry.ID
 }
 
-// resolverRecords is the lookup.Source of a resolver: it fetches records from their countries, and verifies their proofs.
+// resolverRecords is the lookup.RecordSource of a resolver: it fetches records from their countries, and verifies their proofs.
 type resolverRecords struct {
 	APIConfig
 	resources *lookup.Resources
@@ -149,9 +149,9 @@ type resolverRecords struct {
 
 // ReadBarrier never waits, and returns empty freshness headers, because a resolver derives those headers from each record's
 // proof.
-func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.Freshness) (lookup.AsOf, error) {
+func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.RequiredFreshness) (lookup.AsOf, error) {
 	if f.MinIndex != (wire.Cursor{}) {
-		return lookup.AsOf{}, lookup.Invalid("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
+		return lookup.AsOf{}, lookup.InvalidRequestf("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
 			"which includes every acknowledged write")
 	}
 	return lookup.AsOf{}, nil
@@ -165,7 +165,9 @@ func (p *resolverRecords) Now() registry.Millis {
 	return registry.MillisOf(p.clock.Now())
 }
 
-func (p *resolverRecords) Current(_ *view.Stamp, proved *view.Proof) bool { return proved.Current() }
+func (p *resolverRecords) Current(_ *view.ChangeStamp, proved *view.Proof) bool {
+	return proved.Current()
+}
 
 func (p *resolverRecords) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	return batchLookups{records: p}.View(r, w)
@@ -327,7 +329,7 @@ func viewOf(r *resolver.Result) *view.Record {
 	}
 	if o := r.Organisation; o != nil {
 		v.Organisation = &view.Organisation{OrgStatus: o.Status, Epoch: o.Epoch, Reason: o.Reason, Record: rolesAndEndpoints(r)}
-		v.Keys = lookup.WithoutStolenKeys(v, r.Keyring)
+		v.Keys = lookup.KeysExcludingStolen(v, r.Keyring)
 	}
 
 	// A strand points to data in a provider's vault. The resolver's result holds the strand's full URLs, but a view holds the
@@ -358,7 +360,7 @@ func rolesAndEndpoints(r *resolver.Result) *registry.Record {
 
 // DIDResolutionJSON returns the DID Resolution result for a verified record, in the form that a node sends.
 func DIDResolutionJSON(r *resolver.Result) []byte {
-	return lookup.ResolutionResult(viewOf(r), r.Proof.AsOf.Millis())
+	return lookup.RenderResolutionResult(viewOf(r), r.Proof.AsOf.Millis())
 }
 
 // index returns the content of a resolver's home page.
@@ -370,9 +372,9 @@ func (p *resolverRecords) index(ctx context.Context) lookup.HomePage {
 	return page
 }
 
-// Find looks up and verifies a record for a handler that was added with Handle. If fresh is true, it bypasses the resolver's
+// FindRecord looks up and verifies a record for a handler that was added with Handle. If fresh is true, it bypasses the resolver's
 // cache. The resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an error.
-func (s *API) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
+func (s *API) FindRecord(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
 	p := s.records
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()

@@ -31,7 +31,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 		return err
 	}
 	if !p.FollowsLogs {
-		return lookup.RouteNotServed("this resolver follows no country, so it knows no changes: " +
+		return lookup.NewRouteNotFoundError("this resolver follows no country, so it knows no changes: " +
 			"run a resolver with --follow all, or with a list of countries")
 	}
 
@@ -45,7 +45,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 	var wait time.Duration
 	if waits && r.Method != http.MethodHead {
 		wait = wire.MaxWait
-		requestlog.ExpectSlow(lookup.ResponseOf(c).ResponseWriter)
+		requestlog.SuppressSlowRequestLog(lookup.ResponseOf(c).ResponseWriter)
 	}
 	waiting, endWait := p.untilClosed(r.Context(), wait)
 	cursor := *cmp.Or(after, new(resolver.Cursor))
@@ -54,8 +54,8 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 
 	// ServePage lets only a few requests build their pages at a time.
 	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.Page) error {
-		changes, _ := p.Resolver.Changes(waiting, cursor)          // does not block, since the wait has ended
-		limits.Charge(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
+		changes, _ := p.Resolver.Changes(waiting, cursor)                       // does not block, since the wait has ended
+		limits.ChargeExtraRequests(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)
 		return out.Yield(ctx)
 	})
@@ -81,7 +81,7 @@ func changesCursor(q url.Values) (*resolver.Cursor, error) {
 	}
 	cursor, err := resolver.ParseCursor(q.Get(wire.ParamAfter))
 	if err != nil {
-		return nil, lookup.Invalid("%s: %v", wire.ParamAfter, err)
+		return nil, lookup.InvalidRequestf("%s: %v", wire.ParamAfter, err)
 	}
 	return &cursor, nil
 }

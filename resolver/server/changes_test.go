@@ -33,7 +33,7 @@ func openAt(t *testing.T, r *rogue.Registry, config Config) (*Server, *rogue.Nod
 }
 
 // following is the configuration of a resolver that follows the test registry's log, and polls it twice a second.
-var following = Config{MinFree: 1, Refresh: time.Second, Follow: []registry.Country{rogue.Country}}
+var following = Config{MinFree: 1, Refresh: time.Second, Follow: []registry.Country{rogue.DefaultCountry}}
 
 func getFromLoopback(s *Server, path string) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(http.MethodGet, "http://127.0.0.1"+path, nil)
@@ -59,7 +59,7 @@ func TestShutdownInterruptsLongPoll(t *testing.T) {
 
 // A change feed page takes about 500 KB. A queued request is not yet charged to the memory budget, so it must not build its page
 // early.
-func TestQueuedFeedRequestDoesNotBuildItsPage(t *testing.T) {
+func TestQueuedChangeFeedRequestUsesLittleMemory(t *testing.T) {
 	const requests, mostBytes = 100, 100 << 10
 	r := rogue.New()
 	s, node := openAt(t, r, following)

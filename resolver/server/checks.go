@@ -16,10 +16,10 @@ import (
 // served.
 func (s *Server) Checks() readiness.List {
 	evidence := s.fetchLog.EvidenceCount()
-	return append(zonewatch.Checks(s.zone, s.config.Zone.Now()),
+	return append(zonewatch.ReadinessChecks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),
 		readiness.Fail.Check("cache", s.store.check()),
-		readiness.Warn.ProblemIf("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
+		readiness.Warn.CheckWithProblemIf("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
 		readiness.Warn.Check("countries", s.failingCountries()...))
 }
 

@@ -12,7 +12,7 @@ import (
 const maxCompanies = 10_000 // per country
 
 // Companies returns the IDs of a country's first 10,000 active companies, the organisations that are accredited to receive
-// people's data. If there are more, it logs a warning. The list is not verified: call FindFresh for each identifier.
+// people's data. If there are more, it logs a warning. The list is not verified: call FindBypassingCache for each identifier.
 func (s *Server) Companies(ctx context.Context, c Country) (ids []registry.ID, err error) {
 	listed, err := s.listActive(ctx, c, registry.RoleRecipient, maxCompanies)
 	if errors.Is(err, client.ErrTooManyOrganisations) {
@@ -27,7 +27,7 @@ func (s *Server) Companies(ctx context.Context, c Country) (ids []registry.ID, e
 	return ids, nil
 }
 
-// FindFresh fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
-func (s *Server) FindFresh(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+// FindBypassingCache fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
+func (s *Server) FindBypassingCache(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	return s.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true})
 }

@@ -103,7 +103,7 @@ func TestIncompleteProviderListIsReported(t *testing.T) {
 	}
 }
 
-func TestSuspendedProviderInStaleListIsLeftOut(t *testing.T) {
+func TestProviderListOmitsSuspendedProvider(t *testing.T) {
 	r := rogue.New()
 	node := rogue.NewNode()
 	defer node.Close()

@@ -51,7 +51,7 @@ func TestExplorerReportsUnreachableProviderCountry(t *testing.T) {
 }
 
 // A page has a deadline of five seconds, so a search at a slow registry must send its requests concurrently.
-func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
+func TestExplorerSendsSearchRequestsConcurrently(t *testing.T) {
 	const requests = 6 // (domain, www.domain, name) × (accredited organisations, all organisations)
 	var arrived atomic.Int32
 	var queries sync.Map // distinct queries, so that hedged duplicates are not counted
@@ -182,7 +182,7 @@ func TestExplorerRefreshesCachedRecordIfHistoryIsNewer(t *testing.T) {
 		"an update":            {(*rogue.Registry).UpdateAlice, []string{"Operation 1:", "2 operations"}},
 		"a deactivation":       {(*rogue.Registry).DeactivateAlice, []string{"deactivated", "!https://vault.example/"}},
 		"a withdrawal":         {func(r *rogue.Registry) { r.SetAcceptance(false) }, []string{"!https://vault.example/"}},
-		"a provider's new URL": {func(r *rogue.Registry) { r.MoveVault("https://new.example/") }, []string{"https://new.example/"}},
+		"a provider's new URL": {func(r *rogue.Registry) { r.SetVaultEndpoint("https://new.example/") }, []string{"https://new.example/"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()

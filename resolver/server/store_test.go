@@ -251,7 +251,7 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 
 func TestTransientErrorDoesNotAdviseDeletingCache(t *testing.T) {
 	dir := t.TempDir()
-	testkit.ExpectNoDataLossAdvice(t, func() error {
+	testkit.ExpectOpenFileLimitError(t, func() error {
 		_, err := openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler))
 		return err
 	})

@@ -33,7 +33,7 @@ func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 			r := rogue.New()
 			r.Accredit(r.Vault, test.status, 2)
 			view := r.Seal()
-			described := wire.Registry{Country: rogue.Country, Policy: registry.DefaultPolicy(rogue.Country)}
+			described := wire.Registry{Country: rogue.DefaultCountry, Policy: registry.DefaultPolicy(rogue.DefaultCountry)}
 			if test.listed {
 				described.Withheld = []wire.Withholding{{ID: r.Vault, Reference: "case <12>"}, {ID: r.Alice, Reference: "case <12>"}}
 			}

@@ -23,8 +23,8 @@ const (
 	shortestOutage = time.Second // so that one failing record among good ones does not cause repeated recovery messages
 )
 
-// FetchLog logs and counts the results of a resolver's fetches. It is safe for concurrent use.
-type FetchLog struct {
+// FetchLogger logs and counts the results of a resolver's fetches. It is safe for concurrent use.
+type FetchLogger struct {
 	counts *prometheus.CounterVec
 	log    *slog.Logger
 	cache  resolver.Dir // the directory that holds the evidence files
@@ -47,10 +47,10 @@ type outage struct {
 	logged   bool
 }
 
-// NewFetchLog returns a FetchLog, and registers its metrics. The parameter cache is the directory in which the resolver keeps its
+// NewFetchLogger returns a FetchLogger, and registers its metrics. The parameter cache is the directory in which the resolver keeps its
 // evidence.
-func NewFetchLog(log *slog.Logger, cache resolver.Dir, metrics prometheus.Registerer) *FetchLog {
-	l := &FetchLog{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
+func NewFetchLogger(log *slog.Logger, cache resolver.Dir, metrics prometheus.Registerer) *FetchLogger {
+	l := &FetchLogger{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
 	l.counts = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
@@ -61,13 +61,13 @@ func NewFetchLog(log *slog.Logger, cache resolver.Dir, metrics prometheus.Regist
 
 // EvidenceCount returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name, such as
 // temporary files.
-func (l *FetchLog) EvidenceCount() int {
+func (l *FetchLogger) EvidenceCount() int {
 	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // absent until a log misbehaves
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 
 // Observe records the result of one fetch. Use it as resolver.Options.OnFetch.
-func (l *FetchLog) Observe(country registry.Country, e *resolver.Error) {
+func (l *FetchLogger) Observe(country registry.Country, e *resolver.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -85,7 +85,7 @@ func (l *FetchLog) Observe(country registry.Country, e *resolver.Error) {
 
 	o := l.outages[country]
 	if o == nil {
-		o = &outage{began: time.Now(), cause: errtext.ForOperator(e)}
+		o = &outage{began: time.Now(), cause: errtext.TextForOperator(e)}
 		l.outages[country] = o
 	}
 	o.failures++
@@ -97,7 +97,7 @@ func (l *FetchLog) Observe(country registry.Country, e *resolver.Error) {
 	}
 }
 
-func (l *FetchLog) recovered(country registry.Country) {
+func (l *FetchLogger) recovered(country registry.Country) {
 	o := l.outages[country]
 	if o == nil {
 		return
@@ -110,7 +110,7 @@ func (l *FetchLog) recovered(country registry.Country) {
 	}
 }
 
-func (l *FetchLog) logFailure(country registry.Country, e *resolver.Error) {
+func (l *FetchLogger) logFailure(country registry.Country, e *resolver.Error) {
 	level := slog.LevelWarn
 	message := "a country gives no proved answer"
 	args := []any{"country", country, "kind", string(e.Kind)}
@@ -123,5 +123,5 @@ func (l *FetchLog) logFailure(country registry.Country, e *resolver.Error) {
 		level = slog.LevelError
 		args = append(args, "evidence", l.cache.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim)))
 	}
-	l.log.Log(context.Background(), level, message, append(args, "error", errtext.ForOperator(e))...)
+	l.log.Log(context.Background(), level, message, append(args, "error", errtext.TextForOperator(e))...)
 }

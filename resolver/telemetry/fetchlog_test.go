@@ -16,7 +16,7 @@ import (
 func TestRecoveryIsLoggedAfterEachOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		log := NewFetchLog(slog.New(slog.NewTextHandler(&out, nil)), "", prometheus.NewRegistry())
+		log := NewFetchLogger(slog.New(slog.NewTextHandler(&out, nil)), "", prometheus.NewRegistry())
 		failure := &resolver.Error{Kind: resolver.Unreachable, Detail: "https://user:secret@node has no proof of did:dcann:xz:abc"}
 
 		for _, step := range []struct {

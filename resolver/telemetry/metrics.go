@@ -13,8 +13,8 @@ import (
 // This file has the metrics of a server's traffic to the registries: its hedged requests, its circuit breakers, and
 // the logs that it follows.
 
-// FollowLagGauge returns a gauge of each followed log's lag. Pass resolver.Resolver.FollowLag as lags.
-func FollowLagGauge(lags func() map[registry.Country]time.Duration) metric.Func {
+// LogLagGauge returns a gauge of each followed log's lag. Pass resolver.Resolver.FollowLag as lags.
+func LogLagGauge(lags func() map[registry.Country]time.Duration) metric.CollectorFunc {
 	return func(s metric.Scrape) {
 		for country, lag := range lags() {
 			s.Gauge("dcann_resolver_follow_lag_seconds",
@@ -30,7 +30,7 @@ type TransportStatsFunc func() map[registry.Country]resolver.CountryStats
 // TransportMetrics is a prometheus.Collector for hedged requests and circuit breaker states. With several resolvers, it sums
 // their hedges, and reports the worst breaker state. It is safe for concurrent use.
 type TransportMetrics struct {
-	metric.Func
+	metric.CollectorFunc
 	mu      sync.Mutex
 	sources []TransportStatsFunc
 }
@@ -38,7 +38,7 @@ type TransportMetrics struct {
 // NewTransportMetrics returns a collector for one resolver's transport statistics.
 func NewTransportMetrics(source TransportStatsFunc) *TransportMetrics {
 	m := &TransportMetrics{sources: []TransportStatsFunc{source}}
-	m.Func = m.collect
+	m.CollectorFunc = m.collect
 	return m
 }
 

@@ -27,7 +27,7 @@ func (f *File) Observe(country registry.Country, failure *resolver.Error) {
 	case failure == nil || failure.Kind == resolver.Absent:
 		f.unknown.Delete(country)
 	case failure.UnknownLog:
-		f.unknown.Store(country, unknownLog{f.Signers(), time.Now()})
+		f.unknown.Store(country, unknownLog{f.Trust(), time.Now()})
 	}
 }
 
@@ -36,7 +36,7 @@ func (f *File) Warnings() []string {
 	warnings := f.watched.Warnings("trust")
 	for country, value := range f.unknown.Range {
 		log := value.(unknownLog)
-		if log.signers == f.Signers() && time.Since(log.seen) < remembered {
+		if log.signers == f.Trust() && time.Since(log.seen) < remembered {
 			warnings = append(warnings, fmt.Sprintf("the trust file lacks the log from which country %s now answers, "+
 				"as after a restore: get the new trust file from that registry's operator", country))
 		}

@@ -25,12 +25,12 @@ type content struct {
 	pinned  resolver.Trust
 }
 
-// NodesFunc returns the node URLs to pass to resolver.Pinned for a parsed trust file.
-type NodesFunc func(*proof.Trust) []string
+// NodeURLsFunc returns the node URLs to pass to resolver.Pinned for a parsed trust file.
+type NodeURLsFunc func(*proof.Trust) []string
 
-// Open reads the trust file at path. An empty path is treated as a file that lists no logs. Pass a nil NodesFunc if the node URLs
+// Open reads the trust file at path. An empty path is treated as a file that lists no logs. Pass a nil NodeURLsFunc if the node URLs
 // come from a root zone.
-func Open(path string, nodes NodesFunc) (*File, error) {
+func Open(path string, nodes NodeURLsFunc) (*File, error) {
 	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func Open(path string, nodes NodesFunc) (*File, error) {
 	return &File{watched: watched}, nil
 }
 
-func read(path string, nodes NodesFunc) (c content, _ error) {
+func read(path string, nodes NodeURLsFunc) (c content, _ error) {
 	if path == "" {
 		return content{signers: new(proof.Trust)}, nil
 	}
@@ -56,8 +56,8 @@ func read(path string, nodes NodesFunc) (c content, _ error) {
 	return c, err
 }
 
-// Signers returns the parsed trust file. It returns the same pointer until the file changes.
-func (f *File) Signers() *proof.Trust { return f.watched.Value().signers }
+// Trust returns the parsed trust file. It returns the same pointer until the file changes.
+func (f *File) Trust() *proof.Trust { return f.watched.Value().signers }
 
 // Registry implements resolver.Trust. It requires that Open was called with a path and nodes.
 func (f *File) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
@@ -65,7 +65,7 @@ func (f *File) Registry(ctx context.Context, country registry.Country) (resolver
 }
 
 // OverrideSigners overrides the signers that the root zone requires. Unlike resolver.Demanding, it lets the signers change over
-// time. Pass a function such as File.Signers.
+// time. Pass a function such as File.Trust.
 func OverrideSigners(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
 	return &demanding{Federation: zone, signers: signers}
 }

@@ -72,7 +72,7 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 		}
 	}()
 
-	testkit.RetryWithin(b, time.Hour, testkit.Condition("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
+	testkit.RetryUntilOKWithin(b, time.Hour, testkit.ErrorUnless("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
 	return p, times
 }
 
@@ -93,7 +93,7 @@ func meanCPUTime(all []*proc.Process) time.Duration {
 func BenchmarkWatch(t *testing.B) {
 	defer proc.RemoveBinaries()
 	if *program == "" {
-		*program = proc.Binary(t)
+		*program = proc.DcannBinaryPath(t)
 	}
 	other := cmp.Or(*baseline, *program)
 	count, minute := *customers, time.Minute

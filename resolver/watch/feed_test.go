@@ -21,7 +21,7 @@ func TestRowIsLookedUpDailyDespiteChangeFeed(t *testing.T) {
 }
 
 // Looking up all customers of a changed provider must not delay the report of one customer's removed key.
-func TestRecordChangeOutranksProviderChange(t *testing.T) {
+func TestRecordChangeHasHigherPriorityThanProviderChange(t *testing.T) {
 	rows := []*row{
 		{tokens: []string{"xz:alice", "xz:vault"}}, {tokens: []string{"xz:bob", "xz:vault"}},
 		{countries: []registry.Country{"xy"}}, {tokens: []string{"xz:carol"}, countries: []registry.Country{"xz"}},

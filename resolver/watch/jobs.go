@@ -101,7 +101,7 @@ func (w *Watch) start(ctx context.Context, j *job) (err error) {
 		request.Items = append(request.Items, r.Item)
 		ids = append(ids, r.ID)
 	}
-	if j.shared, err = w.shared.LoadLast(ids); err != nil {
+	if j.shared, err = w.shared.LoadLastFacts(ids); err != nil {
 		return err
 	}
 

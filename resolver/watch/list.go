@@ -17,7 +17,7 @@ import (
 type List struct {
 	Items     []Item
 	Malformed int    // number of rows that hold no valid identifier
-	Version   string // the result of FilesVersion just before the list was read
+	Version   string // the result of FingerprintFiles just before the list was read
 }
 
 // Item is an identifier in a List, with its line number.
@@ -60,8 +60,8 @@ type watchedList struct {
 	checked time.Time
 }
 
-// FilesVersion returns a string of the files' sizes and modification times, which changes whenever one of the files does.
-func FilesVersion(files []string) (version string) {
+// FingerprintFiles returns a string of the files' sizes and modification times, which changes whenever one of the files does.
+func FingerprintFiles(files []string) (version string) {
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil {
 			version += fmt.Sprintln(info.Size(), info.ModTime().UnixNano())
@@ -106,7 +106,7 @@ func (w *Watch) checkList() error {
 	}
 
 	l.checked = time.Now()
-	if version := FilesVersion(l.files); version != l.version {
+	if version := FingerprintFiles(l.files); version != l.version {
 		l.version = version
 		if list, err := w.env.Reread(); err != nil {
 			w.env.Logf("WARNING: the changed list cannot be read, so its last version is still watched: %v", err)

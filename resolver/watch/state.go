@@ -16,7 +16,7 @@ import (
 //
 //	HASH.db          for a list in regular files; HASH covers their paths. Earlier releases also put unnamed lists here
 //	unnamed/HASH.db  for an unnamed list, such as a pipe; HASH covers its identifiers
-//	shared-HASH.db   the newest results of all versions of an unnamed list: see recorddiff.SharedFile
+//	shared-HASH.db   the newest results of all versions of an unnamed list: see recorddiff.SharedResultsFile
 
 // StateConfig determines the state file, in which a Watch stores the last results.
 type StateConfig struct {
@@ -64,7 +64,7 @@ func (w *Watch) openStore(state StateConfig) (err error) {
 
 // defaultState returns the paths of the state files to use without --state. The shared file's path is empty unless the list is
 // unnamed.
-func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.SharedFile) {
+func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.SharedResultsFile) {
 	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
 	fmt.Fprintln(hash, state.Unverified)
@@ -81,7 +81,7 @@ func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.S
 	if !exists(own) {
 		own = filepath.Join(dir, "unnamed", name)
 	}
-	return own, recorddiff.SharedFile(filepath.Join(dir, sharedName(state)))
+	return own, recorddiff.SharedResultsFile(filepath.Join(dir, sharedName(state)))
 }
 
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers

@@ -46,7 +46,7 @@ type Env struct {
 type Watch struct {
 	env    Env
 	store  *recorddiff.Store
-	shared recorddiff.SharedFile // set only for an unnamed list, such as a pipe
+	shared recorddiff.SharedResultsFile // set only for an unnamed list, such as a pipe
 
 	list   watchedList
 	rounds rounds

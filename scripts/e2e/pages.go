@@ -11,7 +11,7 @@ import (
 
 // The manual pages whose commands TestPages cannot run, or can run only in part.
 const (
-	// RunningPage sets up real servers below ServersHeading. scripts/release/check-running.sh runs those commands.
+	// RunningPage sets up real servers below ThreeServersHeading. scripts/release/check-running.sh runs those commands.
 	RunningPage = "docs/running.md"
 	// FirstDayPage needs a release and systemd. scripts/release/check-first-day.sh runs its commands.
 	FirstDayPage = "docs/guides/first-day.md"
@@ -29,8 +29,8 @@ const (
 	OlderDataPage = "docs/reference/older-data.md"
 )
 
-// ServersHeading is the heading in RunningPage after which the commands need real servers instead of one machine.
-const ServersHeading = "\n## Three servers\n"
+// ThreeServersHeading is the heading in RunningPage after which the commands need real servers instead of one machine.
+const ThreeServersHeading = "\n## Three servers\n"
 
 // ProcedurePages are the pages with the operator's procedures. Their commands name hosts and need systemd, so the suite "runbook"
 // runs them.
@@ -42,8 +42,8 @@ var ProcedurePages = []string{
 // ShellBlock matches an sh block in Markdown. It captures the commands and, if a text block follows, their sample output.
 var ShellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?")
 
-// Pages returns the paths of the README and of all pages under docs.
-func Pages(t *testing.T) []string {
+// DocPagePaths returns the paths of the README and of all pages under docs.
+func DocPagePaths(t *testing.T) []string {
 	t.Helper()
 	pages := []string{"README.md"}
 	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
@@ -63,9 +63,9 @@ var (
 	shellCommand = regexp.MustCompile(`(?m)^\S.*(?:\n .*|\ndone$)*`)
 )
 
-// Procedures returns the commands of ProcedurePages and UpgradingPage, in order, keyed by the title of their section or
+// ProcedureCommands returns the commands of ProcedurePages and UpgradingPage, in order, keyed by the title of their section or
 // subsection. It also includes the section "Founding a registry" of RunningPage. A loop, or a chain with &&, is one command.
-func Procedures(t *testing.T) map[string][]string {
+func ProcedureCommands(t *testing.T) map[string][]string {
 	t.Helper()
 	const founding = "Founding a registry"
 	found := map[string][]string{founding: commandsByTitle(t, RunningPage)[founding]}

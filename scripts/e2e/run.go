@@ -49,7 +49,7 @@ func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 	p = proc.Start(t, cmd)
 
 	var ready struct{ HTTP string }
-	if err := p.Await(t.Context(), func() error {
+	if err := p.AwaitCondition(t.Context(), func() error {
 		text, err := os.ReadFile(file)
 		return cmp.Or(err, json.Unmarshal(text, &ready))
 	}); err != nil {
@@ -62,7 +62,7 @@ func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 // exit without an error.
 func Serve(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
-	p, url := StartServer(t, Command(dir, env, proc.Binary(t), args...))
+	p, url := StartServer(t, Command(dir, env, proc.DcannBinaryPath(t), args...))
 	t.Cleanup(func() {
 		if code := p.Stop(syscall.SIGTERM); code != 0 {
 			t.Errorf("dcann %s: exit code %d after SIGTERM: expected 0", args[0], code)
@@ -82,7 +82,7 @@ func StartNode(t *testing.T) (url, data string) {
 func AwaitLog(t *testing.T, p *proc.Process, pattern string) (found []string) {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
-	if err := p.Await(t.Context(), testkit.Condition(pattern, func() bool {
+	if err := p.AwaitCondition(t.Context(), testkit.ErrorUnless(pattern, func() bool {
 		found = want.FindStringSubmatch(p.Log())
 		return found != nil
 	})); err != nil {

@@ -71,7 +71,7 @@ func TestLibraryMessagesMentionNoCLICommandOrFlag(t *testing.T) {
 }
 
 // Each error tag's hint is a format string. It must match the arguments of every call that uses the tag.
-func TestErrorHintsAgreeWithTheirArguments(t *testing.T) {
+func TestErrorHintFormatStringsMatchArguments(t *testing.T) {
 	t.Parallel()
 	hints := readHints(t)
 	unused := maps.Clone(hints)

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-func readOpenAPI(t *testing.T, path string) *contract.File {
+func readOpenAPI(t *testing.T, path string) *contract.OpenAPISpec {
 	return contract.Read(t, filepath.Join(e2e.Root(), path), nil)
 }
 
@@ -31,7 +31,7 @@ func everyOperation(map[string]any) bool { return true }
 // examplesIn returns the values of an OpenAPI file's examples, by name.
 func examplesIn(t *testing.T, path string) map[string]any {
 	examples := map[string]any{}
-	for _, body := range readOpenAPI(t, path).Bodies(everyOperation) {
+	for _, body := range readOpenAPI(t, path).RequestAndResponseBodies(everyOperation) {
 		maps.Copy(examples, body.Examples)
 	}
 	return examples
@@ -51,7 +51,7 @@ func TestOpenAPIExamplesMatchTheirSchemas(t *testing.T) {
 	for _, path := range openAPIFiles {
 		file := readOpenAPI(t, path)
 		checked := 0
-		for _, body := range file.Bodies(everyOperation) {
+		for _, body := range file.RequestAndResponseBodies(everyOperation) {
 			for name, value := range body.Examples {
 				checked++
 				if err := file.Validate(body, value); err != nil {
@@ -73,7 +73,7 @@ func TestOpenAPILookupsHaveExamples(t *testing.T) {
 		return slices.Contains(tags, "reading") || slices.Contains(tags, "resolution")
 	}
 
-	for _, body := range readOpenAPI(t, registryOpenAPI).Bodies(isLookup) {
+	for _, body := range readOpenAPI(t, registryOpenAPI).RequestAndResponseBodies(isLookup) {
 		if len(body.Examples) == 0 && body.MediaType != "text/html" {
 			t.Errorf("%s has no example", body.Pointer)
 		}
@@ -115,7 +115,7 @@ func TestOpenAPIErrorExamplesMatchTheCode(t *testing.T) {
 	}
 }
 
-func TestOpenAPIProofExamplesVerify(t *testing.T) {
+func TestOpenAPIExampleProofsAreValid(t *testing.T) {
 	t.Parallel()
 	examples := examplesIn(t, registryOpenAPI)
 	key := decodeExample[wire.Registry](t, examples["testRegistry"]).CheckpointKey
@@ -249,7 +249,7 @@ func (s *exampleSigners) verify(signed signedExample) error {
 	}
 }
 
-func TestOpenAPISignedExamplesVerify(t *testing.T) {
+func TestOpenAPIExampleSignaturesAreValid(t *testing.T) {
 	t.Parallel()
 	examples := examplesIn(t, registryOpenAPI)
 

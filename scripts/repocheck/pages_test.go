@@ -16,7 +16,7 @@ var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
 func TestMarkdownCodeBlocksAreWellFormed(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
-	for _, page := range e2e.Pages(t) {
+	for _, page := range e2e.DocPagePaths(t) {
 		for i, f := range fence.FindAllStringSubmatch(e2e.ReadFile(t, page), -1) {
 			indent := f[1]
 			kind := f[2]
@@ -36,7 +36,7 @@ func TestManualIndexLinksToEveryPage(t *testing.T) {
 	const index = "docs/README.md"
 	readme := e2e.ReadFile(t, "README.md")
 
-	for _, page := range e2e.Pages(t)[1:] {
+	for _, page := range e2e.DocPagePaths(t)[1:] {
 		if path.Dir(page) == "docs" && !strings.Contains(readme, "]("+page+")") {
 			t.Errorf("README.md has no link to %s", page)
 		}
@@ -71,7 +71,7 @@ func TestManualMentionsNoCommitHashes(t *testing.T) {
 		t.Fatal("scripts/released/commits lists no release")
 	}
 
-	for _, page := range e2e.Pages(t) {
+	for _, page := range e2e.DocPagePaths(t) {
 		text := e2e.ReadFile(t, page)
 		for _, commit := range releases {
 			if strings.Contains(text, commit) {

@@ -26,7 +26,7 @@ var zshTraps = map[string]*regexp.Regexp{
 func TestGuidesAvoidShellSyntaxThatBreaksInZsh(t *testing.T) {
 	t.Parallel()
 	forLinuxServers := slices.Concat(e2e.ProcedurePages, []string{e2e.ContainersPage, e2e.FirstDayPage})
-	for _, page := range e2e.Pages(t) {
+	for _, page := range e2e.DocPagePaths(t) {
 		text := e2e.ReadFile(t, page)
 		if slices.Contains(forLinuxServers, page) {
 			if !strings.Contains(text, "in bash") {
@@ -49,7 +49,7 @@ func TestGuidesAvoidShellSyntaxThatBreaksInZsh(t *testing.T) {
 
 // Code that accesses files shared between dcann processes must use hostfs, because the plain os calls fail intermittently on
 // Windows.
-func TestWalletAndCacheUseHostFS(t *testing.T) {
+func TestSharedFilesAreAccessedThroughHostFS(t *testing.T) {
 	t.Parallel()
 	plainCall := regexp.MustCompile(`\bos\.(Open|ReadFile|ReadDir|Rename|Remove)\(`)
 	packages := []string{

@@ -89,7 +89,7 @@ func tidy(name string, value any, now time.Time) any {
 		parts = maps.Clone(parts)
 		for part, text := range parts {
 			parts[part] = tidy("", text, now)
-			if text == nil || parts[part] == "" || !slices.Contains(AddressParts, part) {
+			if text == nil || parts[part] == "" || !slices.Contains(AddressClaimFields, part) {
 				delete(parts, part)
 			}
 		}
@@ -123,8 +123,8 @@ func tidy(name string, value any, now time.Time) any {
 	return text
 }
 
-// AddressParts lists the members of the address claim, in display order.
-var AddressParts = []string{"formatted", "street_address", "postal_code", "locality", "region", "country"}
+// AddressClaimFields lists the members of the address claim, in display order.
+var AddressClaimFields = []string{"formatted", "street_address", "postal_code", "locality", "region", "country"}
 
 // FormatClaims returns the claims of an attestation as one line, such as: phone_number=+33612345678.
 func FormatClaims(a grant.Attested) string {
@@ -137,7 +137,7 @@ func FormatClaims(a grant.Attested) string {
 			all = append(all, name+"="+map[bool]string{true: "yes", false: "no"}[value])
 		case map[string]any:
 			var parts []string
-			for _, part := range AddressParts {
+			for _, part := range AddressClaimFields {
 				if text, ok := value[part].(string); ok {
 					parts = append(parts, text)
 				}

@@ -30,9 +30,9 @@ type vectors struct {
 	BadAnswers []string       `json:"badAnswers"`
 	Counts     jsontext.Value `json:"counts"`
 	Groups     []struct {
-		Group        GroupFilter  `json:"group"`
-		Distribution Distribution `json:"distribution"`
-		Ranks        []*Rank      `json:"ranks"`
+		Group        GroupFilter       `json:"group"`
+		Distribution Distribution      `json:"distribution"`
+		Ranks        []*PercentileRank `json:"ranks"`
 	} `json:"groups"`
 }
 
@@ -59,7 +59,7 @@ func TestVectors(t *testing.T) {
 			t.Errorf("%v: got %+v, want %+v", g.Group, d, g.Distribution)
 		}
 		for value, want := range g.Ranks {
-			if got := d.Rank(value); !reflect.DeepEqual(got, want) {
+			if got := d.PercentileRank(value); !reflect.DeepEqual(got, want) {
 				t.Errorf("%v, value %d: got %+v, want %+v", g.Group, value, got, want)
 			}
 		}
@@ -80,7 +80,7 @@ func TestVectors(t *testing.T) {
 	}
 
 	// An answer holds the index of a range for each question. It survives a round trip, and selects one cell of the table.
-	answer := Answer{"age": 2, "income": 1, ValueQuestion: 4}
+	answer := Answer{"age": 2, "income": 1, RankedQuestionName: 4}
 	const wantCell = (2*3+1)*5 + 4 // income has 3 ranges, and value has 5
 	if got, err := table.ParseAnswer(table.EncodeAnswer(answer)); !reflect.DeepEqual(got, answer) || table.CellIndex(got) != wantCell {
 		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.CellIndex(got), err, answer, wantCell)
@@ -241,7 +241,7 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 		}
 
 		// Of every 25 members, 8 are below range 2 and 10 are in it. The true ranks in that range are therefore 32% to 72%.
-		if r := table.Distribution(nil).Rank(2); r == nil || r.Low > 32 || r.High < 72 {
+		if r := table.Distribution(nil).PercentileRank(2); r == nil || r.Low > 32 || r.High < 72 {
 			misses++
 		}
 	}

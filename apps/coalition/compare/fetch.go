@@ -21,10 +21,10 @@ type Coalition struct {
 	transport http.RoundTripper
 }
 
-// Fetch downloads a coalition's offer and questions from its accredited domain, and checks the questions against the digest in
+// FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the digest in
 // the offer. The company argument is the coalition's verified record. The coalition can point its domain at any address, so the
 // transport must block requests to internal hosts. The error's kind is NotFound if the company is not a coalition.
-func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*Coalition, error) {
+func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*Coalition, error) {
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
@@ -81,7 +81,7 @@ func (c *Coalition) FetchTable(ctx context.Context) (*Table, error) {
 func (c *Coalition) get(ctx context.Context, path string, most int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, offers.FetchTimeout)
 	defer cancel()
-	return offers.Get(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
+	return offers.DownloadFile(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
 }
 
 // IsGrantEligible reports whether g accepts the coalition's current offer and has no expired identity links.

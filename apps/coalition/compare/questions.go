@@ -36,8 +36,8 @@ const (
 	maxTextLength        = 100  // characters per text
 )
 
-// ValueQuestion is the name of the question on which members are ranked. The other questions only divide them into groups.
-const ValueQuestion = "value"
+// RankedQuestionName is the name of the question on which members are ranked. The other questions only divide them into groups.
+const RankedQuestionName = "value"
 
 // RangeBounds holds the lower bounds of one question's ranges, in ascending order. The last range has no upper bound.
 type RangeBounds []int64
@@ -65,7 +65,7 @@ type Questions struct {
 	ID    string                       `json:"id"`
 	Every string                       `json:"every"` // month, quarter or year
 	By    map[string]RangeBounds       `json:"by"`    // the questions that divide members into groups
-	Edges RangeBounds                  `json:"edges"` // the ranges of ValueQuestion
+	Edges RangeBounds                  `json:"edges"` // the ranges of RankedQuestionName
 	Texts map[string]map[string]string `json:"texts"` // keyed by language, and then by "title" or a question's name
 
 	Digest registry.Digest `json:"-"` // SHA-256 of the JSON that was parsed
@@ -108,7 +108,7 @@ func (q *Questions) check() error {
 	}
 
 	for name := range q.By {
-		reserved := name == ValueQuestion || name == "questions" || name == "title"
+		reserved := name == RankedQuestionName || name == "questions" || name == "title"
 		if !registry.ValidLabel(name) || reserved {
 			return invalid("the field 'by' has the invalid question name %.40q: use only a-z, 0-9 and -; the names 'value', "+
 				"'questions' and 'title' are reserved",
@@ -164,12 +164,14 @@ func (q *Questions) checkTexts() error {
 	return nil
 }
 
-// Names returns the question names in the order of a table's dimensions: the keys of By alphabetically, and then ValueQuestion.
-func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), ValueQuestion) }
+// Names returns the question names in the order of a table's dimensions: the keys of By alphabetically, and then RankedQuestionName.
+func (q *Questions) Names() []string {
+	return append(slices.Sorted(maps.Keys(q.By)), RankedQuestionName)
+}
 
 // RangeBoundsOf returns the range bounds of the named question, or nil if there is no such question.
 func (q *Questions) RangeBoundsOf(name string) RangeBounds {
-	if name == ValueQuestion {
+	if name == RankedQuestionName {
 		return q.Edges
 	}
 	return q.By[name]

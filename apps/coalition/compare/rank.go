@@ -9,7 +9,7 @@ const MinGroupSize = 200
 // first and last selected range. A question that is not in the map matches every range.
 type GroupFilter map[string][2]int
 
-// Distribution is a group's histogram over the ranges of ValueQuestion. SizeError and CountError are two standard deviations of
+// Distribution is a group's histogram over the ranges of RankedQuestionName. SizeError and CountError are two standard deviations of
 // the noise.
 type Distribution struct {
 	Size       int64   `json:"size"`
@@ -49,8 +49,8 @@ rows:
 // errorOf returns the margin of error for a sum of cells: two standard deviations of its noise. Each cell's noise has variance 4.
 func errorOf(cells int) int64 { return int64(math.Ceil(4 * math.Sqrt(float64(cells)))) }
 
-// Rank is the percentage of a group whose value is lower than a member's.
-type Rank struct {
+// PercentileRank is the percentage of a group whose value is lower than a member's.
+type PercentileRank struct {
 	Percent int `json:"percent"` // assumes that the member is in the middle of their range
 
 	// Low and High bound the rank. They allow for the noise, and for the member being anywhere in their range.
@@ -58,9 +58,9 @@ type Rank struct {
 	High int `json:"high"`
 }
 
-// Rank returns a member's rank. The argument is the index of the range that the member chose for ValueQuestion. Rank returns nil
+// PercentileRank returns a member's rank. The argument is the index of the range that the member chose for RankedQuestionName. Rank returns nil
 // if the group is smaller than MinGroupSize.
-func (d Distribution) Rank(value int) *Rank {
+func (d Distribution) PercentileRank(value int) *PercentileRank {
 	if d.Size < MinGroupSize {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (d Distribution) Rank(value int) *Rank {
 	low, lowError := d.share(value)
 	high, highError := d.share(value + 1)
 	percent := func(p float64) int { return int(min(max(p, 0), 100)) }
-	r := &Rank{Percent: percent(math.Floor((low+high)/2 + 0.5))}
+	r := &PercentileRank{Percent: percent(math.Floor((low+high)/2 + 0.5))}
 	r.Low = min(percent(math.Floor(low-lowError)), r.Percent)
 	r.High = max(percent(math.Ceil(high+highError)), r.Percent)
 	return r

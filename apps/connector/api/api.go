@@ -98,7 +98,7 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
 		if r.Method == http.MethodPost { // every POST uploads to a vault
-			requestlog.ExpectSlow(w)
+			requestlog.SuppressSlowRequestLog(w)
 		}
 
 		ctx, cancel := context.WithCancel(r.Context())

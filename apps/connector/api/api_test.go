@@ -38,7 +38,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 
 	// Records.
 	records := s.get(alice.apiPath+"/records/purchase").expect(200, `{"record":{"id":"a"`, `"id":"b"`, `"signature":"none"`)
-	if records.Trailer.Get(api.TrailerBadLines) != "1" {
+	if records.Trailer.Get(api.SkippedLinesTrailer) != "1" {
 		t.Errorf("got the trailer %v, want 1 bad line", records.Trailer)
 	}
 
@@ -167,7 +167,7 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 		expect(403, permanentError("no-permission"))
 }
 
-func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
+func TestReadsAfterStrandMovesToAnotherVault(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
 	to := s.Vault(unlimited)

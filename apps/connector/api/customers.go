@@ -29,22 +29,22 @@ type Customer struct {
 
 // Permission is the API's representation of a grant. It shows only the part that the application's scopes cover.
 type Permission struct {
-	ID       string           `json:"id"`
-	State    customers.State  `json:"state"`
-	Reason   grant.Reason     `json:"reason,omitzero"`
-	Scopes   []string         `json:"scopes"`
-	Offer    string           `json:"offer,omitzero"`
-	Provider registry.ID      `json:"provider"`
-	Purpose  string           `json:"purpose"`
-	Actions  []grant.Action   `json:"actions"`
-	Classes  []string         `json:"classes"`
-	Shapes   []string         `json:"shapes"`
-	Since    string           `json:"since,omitzero"`
-	Links    []grant.LinkKind `json:"links"`
-	Granted  time.Time        `json:"granted"`
-	Expires  time.Time        `json:"expires"`
-	Ended    time.Time        `json:"ended,omitzero"`
-	DeleteBy time.Time        `json:"deleteBy,omitzero"`
+	ID       string                    `json:"id"`
+	State    customers.PermissionState `json:"state"`
+	Reason   grant.Reason              `json:"reason,omitzero"`
+	Scopes   []string                  `json:"scopes"`
+	Offer    string                    `json:"offer,omitzero"`
+	Provider registry.ID               `json:"provider"`
+	Purpose  string                    `json:"purpose"`
+	Actions  []grant.Action            `json:"actions"`
+	Classes  []string                  `json:"classes"`
+	Shapes   []string                  `json:"shapes"`
+	Since    string                    `json:"since,omitzero"`
+	Links    []grant.LinkKind          `json:"links"`
+	Granted  time.Time                 `json:"granted"`
+	Expires  time.Time                 `json:"expires"`
+	Ended    time.Time                 `json:"ended,omitzero"`
+	DeleteBy time.Time                 `json:"deleteBy,omitzero"`
 }
 
 func (c *call) show(stored *customers.Customer) Customer {

@@ -68,7 +68,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 			t.Fatalf("interrupted run: got %+v, %v, want 2 customers, unfinished, and context.Canceled", r, err)
 		}
 		config.Progress = nil
-		for _, path := range []string{config.File, config.File + export.ProgressSuffix} { // simulate a torn write
+		for _, path := range []string{config.File, config.File + export.ProgressFileSuffix} { // simulate a torn write
 			rogue.Must(0, os.WriteFile(path, append(rogue.Must(os.ReadFile(path)), "99 0 did:dca"...), 0o600))
 		}
 
@@ -95,7 +95,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 		}
 
 		// Third run: the other vault works again.
-		other.Serve(other.Gate)
+		other.SetHandler(other.Gate)
 		if r = rogue.Must(export.Run(s.Context(), config)); !r.Finished || r.Customers != 3 || r.Records != 2 || r.BadLines != 1 {
 			t.Errorf("third run: got %+v, want it finished with 3 customers, 2 new records and 1 bad line", r)
 		}
@@ -128,12 +128,12 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 
 // An export resumes only a file that it wrote itself, and that is unfinished and unedited. The test makes a vault fail, so that
 // the first run stays unfinished.
-func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
+func TestExportResumesOnlyItsOwnUnfinishedFile(t *testing.T) {
 	s := newFixture(t)
 	s.newBuyer(s.vault)
 	down := s.Vault(unlimited)
 	s.newBuyer(down)
-	down.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	down.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	config := s.exportTo("all.ndjson")
 	rogue.Must(export.Run(s.Context(), config))
 
@@ -158,7 +158,7 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 	rogue.Must(0, os.WriteFile(config.File, []byte(edited), 0o600))
 	expectRefusal(config, "was changed")
 
-	rogue.Must(0, os.Remove(config.File+export.ProgressSuffix))
+	rogue.Must(0, os.Remove(config.File+export.ProgressFileSuffix))
 	expectRefusal(config, "exists")
 }
 
@@ -167,7 +167,7 @@ func TestExportStopsCallingDeadVault(t *testing.T) {
 	for range 2 * export.WorkersPerVault {
 		s.admit(s.newHolder(s.vault, withShapes), "shop", "purchases")
 	}
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	r := rogue.Must(export.Run(s.Context(), s.exportTo("all.csv")))
 	if len(r.Skipped) != 2*export.WorkersPerVault || r.Finished || !strings.Contains(fmt.Sprint(r.Skipped), "not tried") {
 		t.Errorf("got the report %+v, want all %d customers unread, some of them not tried", r, 2*export.WorkersPerVault)

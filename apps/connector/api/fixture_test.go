@@ -59,7 +59,7 @@ type fixture struct {
 	rows        storage.Rows
 	store       *customers.Store
 	company     *company.Company
-	contract    *contract.File
+	contract    *contract.OpenAPISpec
 	url         string
 	clockOffset atomic.Int64 // added to the connector's clock, in nanoseconds
 }
@@ -116,7 +116,7 @@ func (s *fixture) start() {
 			{ID: "blog", Secret: "blog", Scopes: all},
 		},
 	}))
-	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), ScopeRequest: scopes.Merge})).URL
+	s.url = s.StartServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), ScopeRequest: scopes.BuildGrantRequest})).URL
 }
 
 // holder is a passport with one strand, and a grant for it.
@@ -181,7 +181,7 @@ func (s *fixture) put(h *holder, name, text string) {
 
 // intercept routes the vault's requests whose "METHOD /path" contains part to h. All other requests go to the gate.
 func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
-	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.Method+" "+r.URL.Path, part) {
 			h(w, r)
 		} else {

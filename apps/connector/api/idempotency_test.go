@@ -116,7 +116,7 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		})
 		s.post(h.apiPath+route, "k", body).expect(503, temporaryError("unreachable"), `"cause":"outcome-unknown"`)
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 		return s.post(h.apiPath+route, "k", body)
 	}
 

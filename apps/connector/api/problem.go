@@ -39,8 +39,8 @@ var statuses = map[grant.Reason]int{
 	vault.Unauthorised:   http.StatusForbidden, // about the company's key; a 401 would suggest a wrong application secret
 }
 
-// Problem is an error response (RFC 9457).
-type Problem struct {
+// ProblemDetails is an error response (RFC 9457).
+type ProblemDetails struct {
 	Title      string       `json:"title"`
 	Status     int          `json:"status"`
 	Detail     string       `json:"detail"`
@@ -54,8 +54,8 @@ type Problem struct {
 // starts this way.
 const ErrorLinePrefix = `{"error":`
 
-func (c *call) problem(err error) Problem {
-	p := Problem{Reason: grant.ReasonOf(err), Detail: err.Error()}
+func (c *call) problem(err error) ProblemDetails {
+	p := ProblemDetails{Reason: grant.ReasonOf(err), Detail: err.Error()}
 	why := cause.Of(err)
 	switch {
 	case p.Reason != "":
@@ -99,7 +99,7 @@ func (c *call) problem(err error) Problem {
 	return p
 }
 
-func (p Problem) text() []byte {
+func (p ProblemDetails) text() []byte {
 	text, _ := json.Marshal(p, jsontext.AllowInvalidUTF8(true))
 	return text
 }

@@ -26,7 +26,7 @@ func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 		t.Run(route, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
 				p := &proxyFixture{fixture: newFixtureIn(gatetest.NewWithHTTPS(t)), route: route}
-				p.vault.Serve(p.proxy.Handler(p.vault.Gate))
+				p.vault.SetHandler(p.proxy.Handler(p.vault.Gate))
 				p.newCustomer()
 				requests := p.try(faultproxy.Rule{}) // without a fault
 				for at := range requests {
@@ -90,9 +90,9 @@ func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 		"{name...}", "a.txt").Replace(p.route)
 
 	p.start()
-	p.proxy.Set(rule)
+	p.proxy.SetRule(rule)
 	a := p.send("shop", request, body, "Idempotency-Key", key)
-	seen, hit := p.proxy.Clear()
+	seen, hit := p.proxy.ClearRule()
 	if hit != (rule.Fault.Name != "") {
 		p.Errorf("fault injected: got %t, want %t", hit, !hit)
 	}
@@ -147,7 +147,7 @@ func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 func (p *proxyFixture) expectRevokedAtGate() {
 	p.clockOffset.Add(int64(time.Minute))
 	jobs := p.store.Jobs()
-	for _, j := range rogue.Must(jobs.DueInLane(p.Context(), string(p.vault.ID), 100)) {
+	for _, j := range rogue.Must(jobs.DueJobsInLane(p.Context(), string(p.vault.ID), 100)) {
 		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.MarkDone(p.Context(), j)))
 	}
 	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.customer.grant.Name))
@@ -156,23 +156,23 @@ func (p *proxyFixture) expectRevokedAtGate() {
 	}
 }
 
-func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
+func TestExportCanBeResumedAfterProxyFault(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		s.newBuyer(s.vault)
 		var proxy faultproxy.Proxy
 		forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(s.url)))
 		forward.Transport = s.Transport
-		s.url = s.Server(proxy.Handler(forward)).URL
+		s.url = s.StartServer(proxy.Handler(forward)).URL
 
 		for _, fault := range faultproxy.Faults {
 			for at := range 2 { // request 0 lists the customers, and request 1 reads the records
 				config := s.exportTo("all.ndjson")
-				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
+				proxy.SetRule(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				if r, err := export.Run(s.Context(), config); !errors.Is(err, vault.Unreachable) {
 					t.Errorf("%s at request %d: got %+v, %v, want Unreachable", fault.Name, at+1, r, err)
 				}
-				proxy.Clear()
+				proxy.ClearRule()
 				rogue.Must(export.Run(s.Context(), config))
 				if text := string(rogue.Must(os.ReadFile(config.File))); strings.Count(text, "\n") != 2 {
 					t.Errorf("%s at request %d: the repeat has left %q, want 2 records", fault.Name, at+1, text)

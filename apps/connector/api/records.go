@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// TrailerBadLines is the HTTP trailer of a record stream. It counts the lines that were skipped because they do not
+// SkippedLinesTrailer is the HTTP trailer of a record stream. It counts the lines that were skipped because they do not
 // match the shape.
-const TrailerBadLines = "Dcann-Bad-Lines"
+const SkippedLinesTrailer = "Dcann-Bad-Lines"
 
 func (c *call) shape() (shape.Shape, error) {
 	sh, ok := shape.Find(c.r.PathValue("shape"))
@@ -77,7 +77,7 @@ func getRecords(c *call) error {
 	}
 
 	c.w.Header().Set("Content-Type", mediaType)
-	c.w.Header().Set("Trailer", TrailerBadLines)
+	c.w.Header().Set("Trailer", SkippedLinesTrailer)
 	if sh.Dated {
 		months.From = max(months.From, usable[0].since())
 	}
@@ -104,8 +104,8 @@ func getRecords(c *call) error {
 	switch {
 	case err == nil:
 		err = write(&company.RecordFile{}) // write the CSV header even if there are no rows
-		_, _ = c.Write(nil)                // send the headers first, so that TrailerBadLines goes in the trailer
-		c.w.Header().Set(TrailerBadLines, strconv.Itoa(bad))
+		_, _ = c.Write(nil)                // send the headers first, so that SkippedLinesTrailer goes in the trailer
+		c.w.Header().Set(SkippedLinesTrailer, strconv.Itoa(bad))
 	case c.begun:
 		fmt.Fprintf(c, "%s%s}\n", ErrorLinePrefix, c.problem(err).text())
 	default:

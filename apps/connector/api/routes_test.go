@@ -17,7 +17,7 @@ func TestOpenAPIListsEveryRoute(t *testing.T) {
 	for pattern := range routes {
 		method, path, _ := strings.Cut(strings.ReplaceAll(pattern, "...", ""), " ")
 		pointer := "#/paths/" + strings.ReplaceAll(path, "/", "~1") + "/" + strings.ToLower(method)
-		if operation, _ := file.Resolve(pointer); operation == nil {
+		if operation, _ := file.ResolveJSONPointer(pointer); operation == nil {
 			t.Errorf("openapi.yaml lacks %s", pattern)
 		}
 	}

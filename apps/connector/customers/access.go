@@ -148,7 +148,7 @@ func (s *Store) EndPermission(ctx context.Context, application string, passport 
 		case p == nil:
 			c.t.Fail(ErrNotFound)
 		case !p.State.Ended():
-			c.end(p, Revoked, ReasonGivenUp, c.t.now)
+			c.end(p, Revoked, ReasonEndedByApplication, c.t.now)
 		}
 	})
 }

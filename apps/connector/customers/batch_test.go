@@ -94,7 +94,7 @@ func TestBulkWorkUsesShortWriteTransactions(t *testing.T) {
 	reset := customers.Job{Kind: customers.ResetVault, Provider: did(0)}
 	check("a page of the check after a restore", s.Jobs().Do(ctx, reset), 2*subscribers+100)
 
-	*now = now.Add(2 * customers.DefaultRetention)
+	*now = now.Add(2 * customers.DefaultEventRetention)
 	check("the removal of old events", s.PruneEvents(ctx), 0)
 }
 

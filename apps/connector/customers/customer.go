@@ -78,29 +78,29 @@ func (c *Customer) find(match func(*Permission) bool) *Permission {
 	return nil
 }
 
-// State is a permission's lifecycle state.
-type State string
+// PermissionState is a permission's lifecycle state.
+type PermissionState string
 
 // The states of a permission. A suspended permission can become active again. An expired permission can too, but only if the
 // connector finds a successor grant that was issued before the expiry.
 const (
-	Active    State = "active"
-	Suspended State = "suspended"
-	Revoked   State = "revoked"
-	Expired   State = "expired"
+	Active    PermissionState = "active"
+	Suspended PermissionState = "suspended"
+	Revoked   PermissionState = "revoked"
+	Expired   PermissionState = "expired"
 )
 
 // Ended reports whether the state is Revoked or Expired.
-func (s State) Ended() bool { return s == Revoked || s == Expired }
+func (s PermissionState) Ended() bool { return s == Revoked || s == Expired }
 
-// ReasonGivenUp is the Reason of a permission that was ended by its application.
-const ReasonGivenUp grant.Reason = "given-up"
+// ReasonEndedByApplication is the Reason of a permission that was ended by its application.
+const ReasonEndedByApplication grant.Reason = "given-up"
 
 // Permission tracks a grant across its successors.
 type Permission struct {
-	ID     string       `json:"id"` // stays the same across successors
-	State  State        `json:"state"`
-	Reason grant.Reason `json:"reason,omitzero"` // why it was suspended or revoked; empty if the holder revoked it
+	ID     string          `json:"id"` // stays the same across successors
+	State  PermissionState `json:"state"`
+	Reason grant.Reason    `json:"reason,omitzero"` // why it was suspended or revoked; empty if the holder revoked it
 
 	Scopes []string `json:"scopes,omitempty"` // the scopes of the logins that used it
 	Offer  string   `json:"offer,omitzero"`   // the ID of the offer that the grant accepts, if any

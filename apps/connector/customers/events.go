@@ -135,8 +135,8 @@ func (p PendingEvent) Time() time.Time {
 	return time.UnixMicro(micros)
 }
 
-// PendingAfter returns a page of the pending events after id, oldest first. An empty page means that there are no more.
-func (o Outbox) PendingAfter(ctx context.Context, id string) (some []PendingEvent, _ error) {
+// PendingEventsAfter returns a page of the pending events after id, oldest first. An empty page means that there are no more.
+func (o Outbox) PendingEventsAfter(ctx context.Context, id string) (some []PendingEvent, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		pending := scan[registry.ID](t, outbox+o.application+"/", id, page)
 		if len(pending) == 0 {

@@ -63,8 +63,8 @@ func (j Job) in(lanes string) Job {
 	return j
 }
 
-// IsRoutine reports whether the job is part of a scan or a periodic recheck. The caller rate-limits such jobs.
-func (j Job) IsRoutine() bool {
+// IsScanOrRecheck reports whether the job is part of a scan or a periodic recheck. The caller rate-limits such jobs.
+func (j Job) IsScanOrRecheck() bool {
 	return strings.HasPrefix(j.Lane, scanLanes) || strings.HasPrefix(j.Lane, recheckLanes)
 }
 
@@ -121,16 +121,16 @@ type Jobs struct{ store *Store }
 
 func (s *Store) Jobs() Jobs { return Jobs{s} }
 
-// DueLanes returns the lanes that have at least one due job.
-func (q Jobs) DueLanes(ctx context.Context) (lanes []string, _ error) {
+// LanesWithDueJobs returns the lanes that have at least one due job.
+func (q Jobs) LanesWithDueJobs(ctx context.Context) (lanes []string, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		lanes = slices.DeleteFunc(t.keySegments(jobs), func(lane string) bool { return len(t.dueJobs(lane, 1)) == 0 })
 	})
 	return lanes, err
 }
 
-// DueInLane returns at most limit jobs of a lane that are due, oldest first.
-func (q Jobs) DueInLane(ctx context.Context, lane string, limit int) (due []Job, _ error) {
+// DueJobsInLane returns at most limit jobs of a lane that are due, oldest first.
+func (q Jobs) DueJobsInLane(ctx context.Context, lane string, limit int) (due []Job, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { due = t.dueJobs(lane, limit) })
 	return due, err
 }
@@ -237,7 +237,7 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 		return q.store.checkExpiry(ctx, held)
 	}
 
-	if j.IsRoutine() {
+	if j.IsScanOrRecheck() {
 		err = q.store.recheck(ctx, held)
 	} else {
 		_, err = q.store.connect(ctx, held, nil)
@@ -289,7 +289,7 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 }
 
 func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
-	if held, err := q.GrantInUse(ctx, ref); held || err != nil { // the holder has since approved the grant again
+	if held, err := q.IsGrantInUse(ctx, ref); held || err != nil { // the holder has since approved the grant again
 		return err
 	}
 	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
@@ -302,8 +302,8 @@ func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
 	return err
 }
 
-// GrantInUse reports whether an active or suspended permission uses this grant.
-func (q Jobs) GrantInUse(ctx context.Context, ref GrantRef) (held bool, _ error) {
+// IsGrantInUse reports whether an active or suspended permission uses this grant.
+func (q Jobs) IsGrantInUse(ctx context.Context, ref GrantRef) (held bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
 	return held, err
 }
@@ -384,10 +384,10 @@ type PassportStatus struct {
 	FinalAt time.Time // when a deactivation that can still be undone becomes final
 }
 
-// SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
+// ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
 // The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after that time may use a
 // key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
-func (q Jobs) SignOut(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
+func (q Jobs) ApplyPassportStatus(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
 		before := len(c.SignIns)
@@ -410,9 +410,9 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder PassportStatus, asked t
 	})
 }
 
-// StoreSuccessor stores a verified successor grant in each matching permission that was not revoked. It reports whether the grant
+// SaveSuccessorGrant stores a verified successor grant in each matching permission that was not revoked. It reports whether the grant
 // belongs to any permission.
-func (q Jobs) StoreSuccessor(ctx context.Context, g *grant.Grant) (known bool, _ error) {
+func (q Jobs) SaveSuccessorGrant(ctx context.Context, g *grant.Grant) (known bool, _ error) {
 	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.storeSuccessor(g) || known })
 	return known, err
 }

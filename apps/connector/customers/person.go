@@ -207,7 +207,7 @@ func (c *account) admit(a NewCustomerRequest) (id string) {
 		c.Permissions = append(c.Permissions, Permission{ID: id, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]
 		fallthrough
-	case p.Reason == ReasonGivenUp && a.Key != "": // another application kept the grant alive, and the holder consents again
+	case p.Reason == ReasonEndedByApplication && a.Key != "": // another application kept the grant alive, and the holder consents again
 		p.setGrant(a.Grant)
 		p.Scopes = nil
 		p.Offer = a.Offer
@@ -335,7 +335,7 @@ func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 }
 
 // end ends a permission as of the given time. The time may come from a vault, so it is clamped between Granted and now.
-func (c *account) end(p *Permission, state State, why grant.Reason, at time.Time) {
+func (c *account) end(p *Permission, state PermissionState, why grant.Reason, at time.Time) {
 	if at.After(c.t.now) {
 		at = c.t.now
 	}

@@ -97,14 +97,14 @@ func (h *fixture) permissions(application string) []customers.Permission {
 }
 
 // A successor that covers fewer months still replaces the original grant, so its revocation reaches the shop.
-func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
+func TestSuccessorGrantCanCoverFewerMonths(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
 	rogue.Must(h.login("shop", "purchases", g))
 
 	g = h.move(g)
 	g.Since = "2026-06"
-	rogue.Must(h.Jobs().StoreSuccessor(t.Context(), g))
+	rogue.Must(h.Jobs().SaveSuccessorGrant(t.Context(), g))
 	h.revoke(g)
 	h.expectEvents("shop", "granted replaced revoked")
 }
@@ -152,7 +152,7 @@ func TestLoginDoesNotRestoreUnrequestedScopes(t *testing.T) {
 }
 
 // A passport can have at most 50 permissions at an application.
-func TestPermissionsPerPassportAreLimited(t *testing.T) {
+func TestPermissionCountPerPassportIsLimited(t *testing.T) {
 	h := newFixture(t)
 	var last *grant.Grant
 	for range 50 {

@@ -36,7 +36,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		}
 
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
-		time.Sleep(DefaultRetention)
+		time.Sleep(DefaultEventRetention)
 
 		// Each step marks one event as delivered, and runs PruneEvents. The field "delivered" is that event's index, and
 		// "removed" is the expected total of pruned events after the run.

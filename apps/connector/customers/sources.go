@@ -44,8 +44,8 @@ func (s Feeds) AddVault(ctx context.Context, provider registry.ID) error {
 	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
 }
 
-// Vaults returns the providers whose grant feeds the connector reads.
-func (s Feeds) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
+// VaultProviders returns the providers whose grant feeds the connector reads.
+func (s Feeds) VaultProviders(ctx context.Context) (providers []registry.ID, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[VaultState](t, vaults, "", all) {
 			providers = append(providers, registry.ID(r.Key))
@@ -208,9 +208,9 @@ func (s Feeds) EventStreamCursors(ctx context.Context) (map[registry.Country]wir
 	return cursors, err
 }
 
-// AddEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
+// FollowEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
 // stream.
-func (s Feeds) AddEventStream(ctx context.Context, country registry.Country, after wire.Cursor) error {
+func (s Feeds) FollowEventStream(ctx context.Context, country registry.Country, after wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(eventStreams + string(country)) {
 			t.Put(eventStreams+string(country), after)
@@ -219,10 +219,10 @@ func (s Feeds) AddEventStream(ctx context.Context, country registry.Country, aft
 	})
 }
 
-// DropEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which makes the
+// UnfollowEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which makes the
 // connector follow the stream again. The scan runs in that country's scan lane, so it schedules checks no faster than the
 // registry can serve them.
-func (s Feeds) DropEventStream(ctx context.Context, country registry.Country) error {
+func (s Feeds) UnfollowEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))
 		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now}.in(scanLanes))

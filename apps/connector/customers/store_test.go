@@ -81,10 +81,10 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 }
 
 // A cursor is too old if an event after it has been pruned, because the reader would miss that event.
-func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
+func TestCursorIsRejectedIfLaterEventsWerePruned(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
-	*now = now.Add(customers.DefaultRetention - 90*time.Minute) // the first two events have expired
+	*now = now.Add(customers.DefaultEventRetention - 90*time.Minute) // the first two events have expired
 	rogue.Must(0, s.PruneEvents(t.Context()))
 	for after, want := range map[string]error{
 		"":        nil,
@@ -101,7 +101,7 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 
 // The feed page revokes grant 1, and reports changed data for grants 1 and 2. It must take effect only if it comes from the
 // grants' vault, did(0).
-func TestFeedPageIsAppliedOnceAndOnlyToItsVault(t *testing.T) {
+func TestApplyFeedPage(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
@@ -124,7 +124,7 @@ func TestFeedPageIsAppliedOnceAndOnlyToItsVault(t *testing.T) {
 	}
 }
 
-func TestWebhooksAreQueuedForOtherConnectorsApplication(t *testing.T) {
+func TestWebhookIsQueuedIfApplicationIsConfiguredElsewhere(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))
@@ -138,7 +138,7 @@ func TestWebhooksAreQueuedForOtherConnectorsApplication(t *testing.T) {
 	// The connector that applies the revocation does not have the application "club" in its settings.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
 	rogue.Must(0, older.Feeds().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
-	if got := rogue.Must(newer.Outbox("club").PendingAfter(t.Context(), "")); len(got) != 2 {
+	if got := rogue.Must(newer.Outbox("club").PendingEventsAfter(t.Context(), "")); len(got) != 2 {
 		t.Errorf("%d webhooks wait, want granted and revoked", len(got))
 	}
 }
@@ -158,7 +158,7 @@ func TestDamagedEventDoesNotBlockOutboxListing(t *testing.T) {
 	rogue.Must(0, s.Outbox("shop").MarkDelivered(ctx, all[0].ID))
 	rogue.Must(0, rows.Update(ctx, func(tx storage.Tx) error { return tx.Put("event/shop/"+all[1].ID, []byte(`{"id`)) }))
 
-	got, err := s.Outbox("shop").PendingAfter(ctx, "")
+	got, err := s.Outbox("shop").PendingEventsAfter(ctx, "")
 	if err != nil || len(got) != 2 || got[0].Type != "" || got[1].Type != customers.EventGranted {
 		t.Errorf("got %v and the error %v, want an event without a type, and then one of the type granted", got, err)
 	}

@@ -28,7 +28,7 @@ const stallLimit = 3 * api.DefaultStallTimeout
 // API's Problem. A non-nil error aborts the whole export. A response with an unexpected media type is assumed to come from a
 // proxy.
 func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
-	take func(*http.Response) error) (*api.Problem, error) {
+	take func(*http.Response) error) (*api.ProblemDetails, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.API+path+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 		return nil, take(answer)
 	}
 
-	p := new(api.Problem)
+	p := new(api.ProblemDetails)
 	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), p) != nil || p.Reason == "" {
 		return nil, grant.Errorf(vault.Unreachable, "the response from %s (status %d) is not from a connector's API. "+
 			"Give the address of the API, not of the login issuer. If the address is right, "+
@@ -98,7 +98,7 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 // reading is the result of reading one customer's records.
 type reading struct {
 	records, bad int
-	refusal      *api.Problem
+	refusal      *api.ProblemDetails
 }
 
 // read writes a customer's records to w, each prefixed with the customer's ID.
@@ -120,7 +120,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 		for header := r.CSV; lines.Scan(); header = false {
 			line := lines.Bytes()
 			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLinePrefix)); failed {
-				got.refusal = new(api.Problem)
+				got.refusal = new(api.ProblemDetails)
 				if json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
 					return r.gone(errors.New("the last line of the response is truncated"))
 				}
@@ -145,7 +145,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 		if err := lines.Err(); err != nil {
 			return r.gone(err)
 		}
-		got.bad, _ = strconv.Atoi(answer.Trailer.Get(api.TrailerBadLines))
+		got.bad, _ = strconv.Atoi(answer.Trailer.Get(api.SkippedLinesTrailer))
 		return nil
 	})
 	if refusal != nil {

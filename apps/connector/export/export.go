@@ -133,7 +133,7 @@ func (r *run) work(ctx context.Context, l *lane) {
 			return
 		}
 
-		got := reading{refusal: &api.Problem{Reason: vault.Unreachable, Temporary: true,
+		got := reading{refusal: &api.ProblemDetails{Reason: vault.Unreachable, Temporary: true,
 			Detail: "not tried: the customer's vault has failed for several customers in a row"}}
 		var err error
 		if l.outages.Load() < WorkersPerVault {

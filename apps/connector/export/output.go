@@ -25,12 +25,12 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// ProgressSuffix is appended to the file name of an unfinished export to form the name of its progress file.
+// ProgressFileSuffix is appended to the file name of an unfinished export to form the name of its progress file.
 //
 // The progress file's first line describes the export. Each further line is "SIZE CRC CUSTOMER": the first SIZE bytes of the
 // export end with that customer's records, and have this CRC-32. A line is written only after those bytes are synced. A later run
 // truncates the export to the size in the last complete line, so there are no duplicates or gaps.
-const ProgressSuffix = ".progress"
+const ProgressFileSuffix = ".progress"
 
 // output is the export file and its progress file. It is safe for concurrent use.
 type output struct {
@@ -49,7 +49,7 @@ type output struct {
 }
 
 func open(c Config) (*output, error) {
-	path := c.File + ProgressSuffix
+	path := c.File + ProgressFileSuffix
 	o := &output{lock: flock.New(path + ".lock"), earlier: map[registry.ID]bool{}, sum: crc32.NewIEEE(), saved: time.Now()}
 	switch locked, err := o.lock.TryLock(); {
 	case err != nil:

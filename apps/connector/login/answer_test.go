@@ -197,7 +197,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 }
 
 // Both scopes cover the same data under the same grant, but only "address" has the action Subscribe.
-func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
+func TestSubscriptionRequiresScopeWithSubscribeAction(t *testing.T) {
 	s := newFixture(t)
 	subscribing := scope()
 	subscribing.Actions = []grant.Action{grant.Read, grant.Subscribe}

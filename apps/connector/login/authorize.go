@@ -211,7 +211,7 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 // request builds and signs the request to the wallet. The request is too large to keep in a cookie, so it is built again when the
 // wallet's response is checked.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
-	ask, err := p.config.Scopes.Merge(l.Scopes, time.Unix(l.Began, 0))
+	ask, err := p.config.Scopes.BuildGrantRequest(l.Scopes, time.Unix(l.Began, 0))
 	if err != nil {
 		return nil, oidc.ErrInvalidScope().WithDescription("%v", err)
 	}

@@ -112,7 +112,7 @@ func TestWalletChooserRequiresHTTPSAndRemembersLastChoice(t *testing.T) {
 	s.expectResponse(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your data passport")
 
 	// Outside a test country, localhost is refused too.
-	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.Country)+":", ":fr:", 1))
+	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.DefaultCountry)+":", ":fr:", 1))
 	s.restart()
 	s.expectResponse(b.chooseWallet(page, "http://localhost:8"), 400, `role="alert"`)
 }
@@ -168,7 +168,7 @@ func TestScopesMergeIntoOneGrantRequest(t *testing.T) {
 	}
 
 	now := time.Date(2026, 3, 31, 12, 0, 0, 0, time.UTC)
-	ask := func(names string) (grant.Ask, error) { return scopes.Merge(strings.Fields(names), now) }
+	ask := func(names string) (grant.Ask, error) { return scopes.BuildGrantRequest(strings.Fields(names), now) }
 	want := grant.Ask{
 		Life:  30,
 		Links: mobile,

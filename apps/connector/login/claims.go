@@ -40,7 +40,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	}
 	claims[claimPermission] = a.Permission
 
-	ask, _ := p.config.Scopes.Merge(strings.Fields(a.Scope), p.now()) // the grant may cover more than the login requested
+	ask, _ := p.config.Scopes.BuildGrantRequest(strings.Fields(a.Scope), p.now()) // the grant may cover more than the login requested
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
 	for _, name := range ShapesByStandardScope {

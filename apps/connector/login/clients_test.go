@@ -81,7 +81,7 @@ func TestUnknownScopesAreIgnoredAndLogged(t *testing.T) {
 	}
 }
 
-func TestFormPostReturnsCodeAndErrors(t *testing.T) {
+func TestFormPostResponseMode(t *testing.T) {
 	s := newFixture(t)
 	const state = `"><b>&`
 
@@ -124,7 +124,7 @@ func TestClientSecretInURLIsRefused(t *testing.T) {
 	}
 }
 
-func TestBothClientSecretsAreAccepted(t *testing.T) {
+func TestApplicationCanHaveTwoClientSecrets(t *testing.T) {
 	s := newFixture(t)
 	s.setApplications(customers.Application{ID: "shop", Secret: "new", SecondSecret: secret, RedirectURIs: []string{callback}})
 	s.restart()

@@ -108,7 +108,7 @@ func (c *Config) validateScopes() error {
 			return fmt.Errorf("scope %.40q has an invalid name: expected letters, "+
 				"digits and ._:/- (the names openid and offline_access are reserved)", name)
 		}
-		ask, err := c.Scopes.Merge([]string{name}, time.Now())
+		ask, err := c.Scopes.BuildGrantRequest([]string{name}, time.Now())
 		if err != nil {
 			return err
 		}

@@ -74,7 +74,7 @@ const keyPeriod = 30 * 24 * time.Hour
 // newFixture stores signing keys for this period and the next, so that the provider need not generate them.
 func newFixture(t *testing.T) *fixture {
 	s := newFixtureWithoutKeys(t)
-	row := rogue.Must(json.Marshal(map[string][]byte{"rsa": rsaKey(), "seal": testkit.Seed("seal")}))
+	row := rogue.Must(json.Marshal(map[string][]byte{"rsa": rsaKey(), "seal": testkit.KeySeed("seal")}))
 	period := s.began.UnixNano() / int64(keyPeriod)
 	rogue.Must(0, s.config.Rows.Update(s.Context(), func(tx storage.Tx) error {
 		return errors.Join(tx.Put(fmt.Sprintf("login/key/%06d", period), row), tx.Put(fmt.Sprintf("login/key/%06d", period+1), row))

@@ -86,7 +86,7 @@ func TestErrorPageDoesNotLinkToTheConnectorItself(t *testing.T) {
 	}
 }
 
-func TestErrorPageOmitsASuspendedCompany(t *testing.T) {
+func TestErrorPageDoesNotNameSuspendedCompany(t *testing.T) {
 	s := newFixture(t)
 	const expired = issuer + "/answer?state=x"
 	s.expectResponse(s.browser().send(expired, nil), 400, "<bdi>Shop</bdi>")

@@ -65,9 +65,9 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	code := b.code(approvalURL(s.alice, request, g))
 
 	// The code survives an outage of the vault.
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	s.expectResponse(s.redeem(code), 503, "temporarily_unavailable")
-	s.vault.Serve(s.vault.Gate)
+	s.vault.SetHandler(s.vault.Gate)
 	tokens := s.redeem(code).json()
 
 	customer := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID))

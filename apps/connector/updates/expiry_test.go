@@ -40,7 +40,7 @@ func TestExpiryIsDelayedSevenDaysWhileVaultIsDown(t *testing.T) {
 			}
 		}
 
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 		s.passAtGates(2 * time.Hour)
 		s.expectEvents(h, "granted", "suspended", "expired")
 		s.expectEvents(renewed, "granted", "suspended", "replaced")
@@ -56,7 +56,7 @@ func TestWrongVaultClockDoesNotExpireGrant(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		s.stop()
-		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodPost {
 				s.vault.Gate.ServeHTTP(w, r)
 				return
@@ -71,7 +71,7 @@ func TestWrongVaultClockDoesNotExpireGrant(t *testing.T) {
 		}
 		s.expectEvents(h, "granted", "suspended")
 
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 		s.passAtGates(61 * time.Minute)
 		s.expectEvents(h, "granted", "suspended", "resumed")
 	})
@@ -95,7 +95,7 @@ func TestWrongConnectorClockDoesNotExpireGrant(t *testing.T) {
 	})
 }
 
-func TestRevocationIsReportedForGrantLostInGateRestore(t *testing.T) {
+func TestRevocationIsReportedAfterGateRestoreLosesGrant(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		journal := filepath.Join(t.TempDir(), "revocations")
@@ -112,7 +112,7 @@ func TestRevocationIsReportedForGrantLostInGateRestore(t *testing.T) {
 		s.CreateMissingStores(&v.Config)
 		entries := bytes.NewReader(rogue.Must(os.ReadFile(journal)))
 		rogue.Must(gate.Restore(s.Context(), &backup, v.Config.Rows, v.Config.Blobs, gate.RestoreOptions{Journals: []io.Reader{entries}}))
-		v.Serve(v.StartAnotherGate())
+		v.SetHandler(v.StartAnotherGate())
 		s.AdvanceClock(time.Minute)
 
 		s.start()

@@ -145,7 +145,7 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 		}
 
 		var hanging, ended atomic.Int64
-		slow.Serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		slow.SetHandler(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			hanging.Add(1)
 			<-r.Context().Done()
 			ended.Add(1)
@@ -183,7 +183,7 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.CreateMissingStores(&s.vault.Config)
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
-		s.vault.Serve(s.vault.StartAnotherGate())
+		s.vault.SetHandler(s.vault.StartAnotherGate())
 		s.notify(s.vault.ID)
 		if got := s.expectEvents(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
 			t.Errorf("a grant in the backup is suspended as %q, want %q", got.Reason, grant.Paused)
@@ -198,11 +198,11 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 }
 
 // After a gate is restored, its grant feed rewinds. Without rewind=short, a new revocation would queue behind all old receipts.
-func TestConnectorAsksGrantFeedForShortRewind(t *testing.T) {
+func TestGrantFeedRequestIncludesRewindParameter(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		var requests atomic.Int32
-		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, vault.PathNews) {
 				requests.Add(1)
 				if r.URL.Query().Get("rewind") != "short" {

@@ -51,7 +51,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and its events at these positions have changed
-			err = f.config.Store.Feeds().DropEventStream(ctx, country)
+			err = f.config.Store.Feeds().UnfollowEventStream(ctx, country)
 		}
 
 		pause = min(2*pause+time.Second, f.config.Poll)
@@ -129,7 +129,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 			return grant.PassportMoving
 		}
 
-		if err := c.Store.Jobs().SignOut(ctx, j, holder, asked); err != nil || holder.Record == nil {
+		if err := c.Store.Jobs().ApplyPassportStatus(ctx, j, holder, asked); err != nil || holder.Record == nil {
 			return err
 		}
 
@@ -143,7 +143,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		}
 		// Another job may add the event stream first, with a cursor that is later than this proof. Loop and fetch the record
 		// again, so that no change in between is missed.
-		if err := c.Store.Feeds().AddEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
+		if err := c.Store.Feeds().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}

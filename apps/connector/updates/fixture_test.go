@@ -83,7 +83,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
 
-	application := w.Server(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	application := w.StartServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var e customers.Event
 		if json.UnmarshalRead(r.Body, &e) == nil {
 			s.mu.Lock()
@@ -95,7 +95,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 
 	s.rows = rows
 	s.webhook = application.URL
-	s.World.SetFault(gatetest.EventStreamID, func(w http.ResponseWriter, r *http.Request) {
+	s.World.SetFault(gatetest.EventStreamFaultID, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case answer := <-s.feed:
 			answer(w, r)
@@ -275,7 +275,7 @@ func (s *fixture) passAtGates(d time.Duration) {
 // awaitJobs waits until no job is due.
 func (s *fixture) awaitJobs() {
 	s.Helper()
-	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().DueLanes(s.Context()))) == 0 })
+	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().LanesWithDueJobs(s.Context()))) == 0 })
 }
 
 // drain waits until the connector has processed a vault's whole grant feed. To find the end of the feed, it adds one more
@@ -367,11 +367,11 @@ func (s *fixture) dump() string {
 // countRequests returns a counter of the requests that v receives after the call.
 func countRequests(v *gatetest.Vault) *atomic.Int64 {
 	n := new(atomic.Int64)
-	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.Add(1)
 		v.Gate.ServeHTTP(w, r)
 	}))
 	return n
 }
 
-func takeDown(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.RespondUnavailable)) }
+func takeDown(v *gatetest.Vault) { v.SetHandler(http.HandlerFunc(gatetest.RespondUnavailable)) }

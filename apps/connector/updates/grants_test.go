@@ -44,7 +44,7 @@ func TestRevocationEndsAccessAndSetsDeletionDeadline(t *testing.T) {
 	})
 }
 
-func TestNoticeFromGateRaisesChangeAndRevocationEvents(t *testing.T) {
+func TestGateNotificationsAreTurnedIntoEvents(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		s.shop = s.CompanyWithDomain("shop.home.arpa", nil) // gates do not send notices to .example domains
@@ -109,7 +109,7 @@ func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 
 // The old vault is down and cannot report the successor grants, so the connector must match them itself. It must not accept a
 // successor that widens the grant, or that replaces a revoked grant.
-func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
+func TestSuccessorGrantValidationWhenOldVaultIsDown(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
@@ -292,7 +292,7 @@ func TestGrantsAreRevokedOrSuspendedWhenAccreditationChanges(t *testing.T) {
 				h := s.newCustomer(s.vault)
 				testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
 				if c.vaultDown {
-					s.vault.Serve(http.NotFoundHandler())
+					s.vault.SetHandler(http.NotFoundHandler())
 				}
 
 				// The connector checks the grants 90 seconds after it has seen the change.
@@ -308,12 +308,12 @@ func TestGrantsAreRevokedOrSuspendedWhenAccreditationChanges(t *testing.T) {
 	}
 }
 
-func TestGrantIsOnlySuspendedIfEpochChangeIsUnproven(t *testing.T) {
+func TestUnprovenEpochChangeDoesNotRevokeGrant(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		s.stop()
-		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !strings.HasSuffix(r.URL.Path, vault.PathToken) {
 				s.vault.Gate.ServeHTTP(w, r)
 				return
@@ -342,8 +342,8 @@ func TestSharedGrantIsRevokedWhenLastApplicationReleasesIt(t *testing.T) {
 		s := newFixture(t)
 		h := s.admit("club", s.newCustomer(s.vault))
 		rogue.Must(0, s.store.EndPermission(s.Context(), "shop", h.ID, h.permission))
-		if got := s.expectEvents(h, "granted", "revoked"); got.Reason != customers.ReasonGivenUp {
-			t.Errorf("got the reason %q, want %q", got.Reason, customers.ReasonGivenUp)
+		if got := s.expectEvents(h, "granted", "revoked"); got.Reason != customers.ReasonEndedByApplication {
+			t.Errorf("got the reason %q, want %q", got.Reason, customers.ReasonEndedByApplication)
 		}
 
 		rogue.Must(s.store.VaultAccess(s.Context(), "club", h.ID, h.permission))
@@ -366,7 +366,7 @@ func (s *fixture) token(h *holder) error {
 	return err
 }
 
-func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
+func TestCustomerRemovalDuringVaultOutage(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -377,7 +377,7 @@ func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
 		if rows := s.dump(); strings.Contains(rows, string(h.ID)) || strings.Contains(rows, h.permission) {
 			t.Errorf("the store still has the customer:\n%s", rows)
 		}
-		s.vault.Serve(s.vault.Gate)
+		s.vault.SetHandler(s.vault.Gate)
 		s.AdvanceClock(11 * time.Second)
 		testkit.Eventually(t, "the grant is given up", func() bool { return errors.Is(s.token(h), grant.Revoked) })
 	})

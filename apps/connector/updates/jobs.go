@@ -51,7 +51,7 @@ func (r *runner) run(ctx context.Context) {
 
 	var store failures
 	r.config.Store.WatchForWork(ctx, func() {
-		lanes, err := r.config.Store.Jobs().DueLanes(ctx)
+		lanes, err := r.config.Store.Jobs().LanesWithDueJobs(ctx)
 		if store.set("", err) && err != nil && ctx.Err() == nil {
 			r.config.Log.Error("cannot read the store", why(err))
 		}
@@ -63,7 +63,7 @@ func (r *runner) run(ctx context.Context) {
 
 // fill starts a lane's due jobs, until laneWidth jobs are running in that lane.
 func (r *runner) fill(ctx context.Context, lane string) {
-	due, _ := r.config.Store.Jobs().DueInLane(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
+	due, _ := r.config.Store.Jobs().DueJobsInLane(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,7 +99,7 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 		return err
 	}
 
-	if j.IsRoutine() && !r.awaitTurn(ctx) {
+	if j.IsScanOrRecheck() && !r.awaitTurn(ctx) {
 		return ctx.Err()
 	}
 
@@ -166,14 +166,14 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 // comes from a login is stored by the login itself.
 func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
 	queue := r.config.Store.Jobs()
-	if held, err := queue.GrantInUse(ctx, ref); held || err != nil {
+	if held, err := queue.IsGrantInUse(ctx, ref); held || err != nil {
 		return err
 	}
 	access, err := r.config.Company.Resume(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
 	if err != nil {
 		return err
 	}
-	if known, err := queue.StoreSuccessor(ctx, access.Grant()); known || err != nil {
+	if known, err := queue.SaveSuccessorGrant(ctx, access.Grant()); known || err != nil {
 		return err
 	}
 	return r.offers.accept(ctx, access.Grant())

@@ -45,14 +45,14 @@ func limitRate(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.Stat
 
 func badGateway(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
 
-func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
+func TestGrantRemainsValidIfMoveIsAbandonedDuringOutage(t *testing.T) {
 	outages := map[string]func(*fixture, *holder){
 		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondUnavailable) },
 		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetFault(h.vault.ID, gatetest.RespondUnavailable) },
 		"silent registry":          func(s *fixture, h *holder) { s.World.SetFault(h.ID, staySilent) },
 		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondFalseNotFound) },
-		"rate limit":               func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(limitRate)) },
-		"silent vault":             func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(staySilent)) },
+		"rate limit":               func(_ *fixture, h *holder) { h.vault.SetHandler(http.HandlerFunc(limitRate)) },
+		"silent vault":             func(_ *fixture, h *holder) { h.vault.SetHandler(http.HandlerFunc(staySilent)) },
 	}
 
 	for name, begin := range outages {
@@ -71,8 +71,8 @@ func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 
 				s.World.SetFault(h.ID, nil)
 				s.World.SetFault(h.vault.ID, nil)
-				h.vault.Serve(h.vault.Gate)
-				testkit.RetryWithin(t, 2*time.Minute, testkit.Condition("the job has ended", func() bool { return !s.hasEndGrantJob() }))
+				h.vault.SetHandler(h.vault.Gate)
+				testkit.RetryUntilOKWithin(t, 2*time.Minute, testkit.ErrorUnless("the job has ended", func() bool { return !s.hasEndGrantJob() }))
 				s.expectEvents(h, "granted")
 				s.expectReadable(h)
 			})
@@ -80,11 +80,11 @@ func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 	}
 }
 
-func TestGrantEndsWithSuccessorIfOldVaultIsGone(t *testing.T) {
+func TestEndOfSuccessorGrantWhenOldVaultIsGone(t *testing.T) {
 	endings := map[string]func(*fixture){
-		"broken connection":       func(s *fixture) { s.vault.Serve(http.HandlerFunc(hangUp)) },
-		"proxy without a gate":    func(s *fixture) { s.vault.Serve(http.HandlerFunc(badGateway)) },
-		"another provider's gate": func(s *fixture) { s.vault.Serve(s.Vault(nil).Gate) },
+		"broken connection":       func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(hangUp)) },
+		"proxy without a gate":    func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(badGateway)) },
+		"another provider's gate": func(s *fixture) { s.vault.SetHandler(s.Vault(nil).Gate) },
 		"inactive provider":       func(s *fixture) { s.vault.Accredit(registry.OrgSuspended, 1) },
 	}
 
@@ -113,7 +113,7 @@ func TestLongOutageDoesNotPostponeDeletionDeadline(t *testing.T) {
 		next := s.revokeUnseenSuccessor(h)
 		revoked := s.Now()
 
-		h.vault.Serve(http.HandlerFunc(limitRate))
+		h.vault.SetHandler(http.HandlerFunc(limitRate))
 		s.AdvanceClock(2 * day) // the connector's downtime does not count towards the wait
 		s.learnFrom(next)
 

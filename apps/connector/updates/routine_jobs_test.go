@@ -27,7 +27,7 @@ import (
 
 // onToken makes a vault call hook before it handles each token request for a grant.
 func onToken(v *gatetest.Vault, hook func(*http.Request, grant.Name)) {
-	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		form, _ := url.ParseQuery(string(body))
@@ -122,7 +122,7 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 	s.CreateMissingStores(&s.vault.Config)
 	rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
 	s.vault.Gate = s.vault.StartAnotherGate()
-	s.vault.Serve(s.vault.Gate)
+	s.vault.SetHandler(s.vault.Gate)
 
 	s.notify(s.vault.ID)
 	for _, h := range all {
@@ -270,7 +270,7 @@ func TestRoutineGrantCheckKeepsCachedAccess(t *testing.T) {
 				t.Fatalf("vault down %t: the check returned %v", vaultDown, err)
 			}
 
-			s.vault.Serve(s.vault.Gate)
+			s.vault.SetHandler(s.vault.Gate)
 			before := s.LookupCount(h.ID)
 			rogue.Must(s.access(h))
 			if got := s.LookupCount(h.ID) - before; got != 0 {

@@ -31,7 +31,7 @@ import (
 
 func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 	t.Parallel()
-	database := storagetest.Postgres(t)(t)
+	database := storagetest.StartPostgres(t)(t)
 	s := newFixtureIn(gatetest.New(t))
 	var connectors []*connector
 	for range 2 {
@@ -83,7 +83,7 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 
 	// Start a node, and a resolver that trusts it.
 	ctx, cancel := context.WithCancel(t.Context())
-	n := rogue.Must(node.Open(ctx, node.Config{Data: t.TempDir(), Dev: true, HTTP: "127.0.0.1:0", Admin: node.AdminOff}, "test",
+	n := rogue.Must(node.Open(ctx, node.Config{Data: t.TempDir(), Dev: true, HTTP: "127.0.0.1:0", Admin: node.AdminSocketDisabled}, "test",
 		slog.New(slog.DiscardHandler)))
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	var running sync.WaitGroup
@@ -123,7 +123,7 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 
 	create := rogue.Must(registry.Content{
 		Act:     registry.Create,
-		Country: rogue.Country,
+		Country: rogue.DefaultCountry,
 		Iat:     time.Now().Unix(),
 		Record:  record,
 	}.Sign(owner))
@@ -149,7 +149,7 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 	reader := rogue.Must(updates.New(updates.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
 	testkit.Eventually(t, "the first check is done", func() bool {
-		return len(rogue.Must(store.Feeds().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.Jobs().DueLanes(ctx))) == 0
+		return len(rogue.Must(store.Feeds().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.Jobs().LanesWithDueJobs(ctx))) == 0
 	})
 
 	// Remove the phone's key.

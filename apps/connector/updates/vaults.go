@@ -52,7 +52,7 @@ func (v *vaults) run(ctx context.Context) {
 	defer all.Wait()
 	defer v.readers.Clear()
 	v.config.Store.WatchForWork(ctx, func() {
-		providers, _ := v.sources.Vaults(ctx) // the job runner logs store errors
+		providers, _ := v.sources.VaultProviders(ctx) // the job runner logs store errors
 		for _, provider := range providers {
 			if _, ok := v.readers.Load(provider); !ok {
 				wanted := make(chan struct{}, 1)
@@ -67,7 +67,7 @@ func (v *vaults) run(ctx context.Context) {
 // providers and the company.
 func (v *vaults) poll(ctx context.Context) {
 	for timeutil.Sleep(ctx, v.config.Poll) {
-		providers, _ := v.sources.Vaults(ctx)
+		providers, _ := v.sources.VaultProviders(ctx)
 		for _, provider := range providers {
 			v.wake(provider)
 		}

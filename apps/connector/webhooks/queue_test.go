@@ -13,7 +13,7 @@ import (
 
 // The application is down for ten minutes, and returns a Retry-After of one hour for customer c. Then revocations arrive for
 // customers a and c. Only c's events must keep waiting.
-func TestBackoffCanEndEarlyButRetryAfterCannot(t *testing.T) {
+func TestRevocationSkipsBackoffUnlessRetryAfterWasSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool
 		q := newQueue(func(_ context.Context, id string) (bool, time.Duration) {

@@ -79,7 +79,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 	if c.Transport == nil {
 		t := outbound.New(nil)
 		t.MaxIdleConnsPerHost = 2 * workers
-		c.Transport = outbound.Failover(t)
+		c.Transport = outbound.WrapWithFailover(t)
 	}
 
 	s := &Sender{store: store, client: &http.Client{Transport: c.Transport, Timeout: timeout,
@@ -148,7 +148,7 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	after := ""
 	store.WatchForWork(ctx, func() {
 		for {
-			some, err := e.outbox.PendingAfter(ctx, after)
+			some, err := e.outbox.PendingEventsAfter(ctx, after)
 			if err != nil || len(some) == 0 { // package updates logs store errors
 				return
 			}

@@ -18,7 +18,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 	reply(PathInvite, func(ctx context.Context, c Request) (any, error) {
 		request := gate.InvitationRequest{Secret: c.Secret, Folders: c.Folders}
 		c.Profile.Apply(&request.Profile)
-		results, err := cs.InviteAll(ctx, gate.InvitationBatch{Valid: c.valid(), Requests: []gate.InvitationRequest{request}})
+		results, err := cs.IssueInvitations(ctx, gate.InvitationBatch{Valid: c.valid(), Requests: []gate.InvitationRequest{request}})
 		if err != nil {
 			return nil, err
 		}
@@ -26,7 +26,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 	})
 	reply(PathInviteList, func(ctx context.Context, c Request) (any, error) {
 		batch := gate.InvitationBatch{Valid: c.valid(), Requests: c.Invitations, Run: c.Run, Recover: c.Recover}
-		results, err := cs.InviteAll(ctx, batch)
+		results, err := cs.IssueInvitations(ctx, batch)
 		var all []Invitation
 		for _, result := range results {
 			all = append(all, invitationOf(result))
@@ -37,7 +37,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 
 	reply(PathCustomer, func(ctx context.Context, c Request) (_ any, err error) {
 		if c.Passport == "" && c.ID != "" {
-			if c.Passport, err = cs.RedeemedBy(ctx, c.ID); err != nil {
+			if c.Passport, err = cs.InvitationRedeemer(ctx, c.ID); err != nil {
 				return nil, err
 			}
 		}
@@ -89,7 +89,7 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writ
 				return nil
 			}
 			one.Months = []gate.Usage{MonthlyUsage(one, c.Month)}
-			one.Status = one.StatusIn(c.Month)
+			one.Status = one.BillingStatusInMonth(c.Month)
 			return write(one)
 		})
 	})

@@ -36,5 +36,5 @@ func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, e
 			return nil, grant.Errorf(vault.Conflict, "the vault is too large for a quick search")
 		}
 	}
-	return g.Orphans(ctx, c.Passport)
+	return g.FindOrphans(ctx, c.Passport)
 }

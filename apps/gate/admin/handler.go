@@ -55,9 +55,9 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 		}
 		return g.RemoveFolder(ctx, c.Path)
 	})
-	change(PathBlock, func(ctx context.Context, c Request) error { return g.SetBlocked(ctx, c.Passport, c.Blocked) })
+	change(PathBlock, func(ctx context.Context, c Request) error { return g.SetCustomerBlocked(ctx, c.Passport, c.Blocked) })
 	change(PathRemoveFile, func(ctx context.Context, c Request) error { return g.RemoveFile(ctx, c.Path) })
-	change(PathPromote, func(ctx context.Context, _ Request) error { return g.PromoteStore(ctx) })
+	change(PathPromote, func(ctx context.Context, _ Request) error { return g.PromoteRestoredStore(ctx) })
 	change(PathRotateSecret, func(ctx context.Context, _ Request) error { return g.RotateTokenSecret(ctx) })
 
 	route(PathCustomers, func(ctx context.Context, c Request, w http.ResponseWriter) error {
@@ -120,7 +120,7 @@ func (c Request) logged(route string) Request {
 
 // handleCall returns a handler that decodes and logs a Request. The "do" callback then handles it and writes the response.
 func handleCall(do func(*http.Request, Request, http.ResponseWriter) error) http.Handler {
-	return adminrpc.Stream(adminrpc.StallTimeout, func(w http.ResponseWriter, r *http.Request) error {
+	return adminrpc.StreamHandler(adminrpc.StallTimeout, func(w http.ResponseWriter, r *http.Request) error {
 		var c Request
 		const maxBody = 8 << 20 // room for a batch of invitations
 		if err := json.UnmarshalRead(io.LimitReader(r.Body, maxBody), &c, json.RejectUnknownMembers(true)); err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestInodesAreLowWhenUnderTenPercentAreFree(t *testing.T) {
+func TestLowInodeThreshold(t *testing.T) {
 	for name, c := range map[string]struct {
 		inodes
 		wantKnown, wantLow bool

@@ -16,14 +16,14 @@ func (m *Monitor) RegisterMetrics(h *server.HTTP, g *gate.Gate) {
 	h.Metrics.MustRegister(m.stateMetrics(h, g), backlogMetrics(g))
 }
 
-func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.Func {
+func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.CollectorFunc {
 	return func(s metric.Scrape) {
 		checks := h.Checks()
-		s.Gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", metric.OneIf(checks.Err() == nil))
+		s.Gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", metric.BoolToFloat(checks.Err() == nil))
 		s.Gauge("dcann_gate_warnings", "Warnings that /readyz gives.", float64(len(checks.Warnings())))
 		s.Gauge("dcann_gate_damaged_files", "Files whose content is missing or has changed.", float64(g.DamagedFileCount()))
 		s.Gauge("dcann_gate_rotation_keys_changed", "1 for 72 hours after a change of the provider's rotation keys.",
-			metric.OneIf(g.RotationKeysChanged()))
+			metric.BoolToFloat(g.RotationKeysChangedRecently()))
 
 		if cert := h.Listener.Certificate(); cert != nil {
 			s.Gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
@@ -41,7 +41,7 @@ func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.Func {
 const backlogTimeout = 2 * time.Second
 
 // backlogMetrics exports gate.Backlog as gauges.
-func backlogMetrics(g *gate.Gate) metric.Func {
+func backlogMetrics(g *gate.Gate) metric.CollectorFunc {
 	var reads singleflight.Group // so that a hung disk blocks only one goroutine
 	return func(s metric.Scrape) {
 		ctx, cancel := context.WithTimeout(context.Background(), backlogTimeout)
@@ -61,7 +61,7 @@ func backlogMetrics(g *gate.Gate) metric.Func {
 		s.Gauge("dcann_gate_erasures_waiting", "Erased customers whose remains are still searched for.", float64(backlog.Erasures))
 		for _, p := range backlog.Passes {
 			s.Gauge("dcann_gate_pass_running", "1 while a pass through the whole store is under way.",
-				metric.OneIf(p.Running), "pass", p.Name)
+				metric.BoolToFloat(p.Running), "pass", p.Name)
 			s.Gauge("dcann_gate_pass_items", "Rows or files that the current or last pass has visited.", float64(p.Items), "pass", p.Name)
 		}
 	}

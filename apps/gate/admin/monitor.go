@@ -71,7 +71,7 @@ func (m *Monitor) ObserveRequest(route string, status int, reason grant.Reason, 
 
 // Run polls the gate's readiness until ctx ends.
 func (m *Monitor) Run(ctx context.Context, g *gate.Gate, log *slog.Logger) {
-	timeutil.Every(ctx, readyEvery, func() { m.poll(ctx, g, log) })
+	timeutil.RunPeriodically(ctx, readyEvery, func() { m.poll(ctx, g, log) })
 }
 
 // poll runs the gate's readiness checks once, stores the result, and logs new warnings.
@@ -83,7 +83,7 @@ func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	if ctx.Err() != nil {
 		return
 	}
-	h.checks = append(h.checks, readiness.Warn.ProblemIf("inodes", h.inodes.low(), inodeWarning))
+	h.checks = append(h.checks, readiness.Warn.CheckWithProblemIf("inodes", h.inodes.low(), inodeWarning))
 
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
 		h.reserved = issuer.Path + vault.PathReserved

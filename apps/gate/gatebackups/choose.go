@@ -41,7 +41,7 @@ func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 			lacked = append(lacked, slices.DeleteFunc(backups.NewestFilePerJournalBranch(ofJournal), js.isLive)...)
 		}
 	}
-	return backups.LastJournalChangeFiles(lacked)
+	return backups.NewestFilePerJournalAndTimeline(lacked)
 }
 
 func (js *journals) add(changeFiles []changeFile) {

@@ -2,5 +2,5 @@
 // the backups, expires those files, and chooses the backup and the journals for a restore. Package backups has the logic that all
 // servers share.
 //
-// Start with SaveJournal in save.go, and NewPlan in plan.go. The format is in apps/gate/DESIGN.md, "Copies of the journal".
+// Start with SaveJournal in save.go, and NewRestorePlan in plan.go. The format is in apps/gate/DESIGN.md, "Copies of the journal".
 package gatebackups

@@ -118,10 +118,10 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 }
 
 // FindChangeFileAheadOfJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
-// none. It checks the named files and runs.BackupAheadOfData. It skips files from other timelines, files dated in the future, and
+// none. It checks the named files and runs.BackupNewerThanData. It skips files from other timelines, files dated in the future, and
 // files whose time runs.IsExpectedBackupTime accepts.
 func FindChangeFileAheadOfJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
-	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.BackupAheadOfData()})
+	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.BackupNewerThanData()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {
 		return p.JournalOrigin == origin && !runs.IsExpectedBackupTime(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
 	})

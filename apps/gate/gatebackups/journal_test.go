@@ -46,16 +46,16 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 }
 
 // sourceOf returns a backup source that imitates the given gate.
-func sourceOf(gate backups.JournalOrigin) backups.Source {
+func sourceOf(gate backups.JournalOrigin) backups.BackupSource {
 	result := backups.Result{Series: gate.Owner, Timeline: lastbackup.Timeline{ID: gate.Timeline}}
-	stream := backups.Stream{Closer: io.NopCloser(nil), Expected: result}
+	stream := backups.BackupStream{Closer: io.NopCloser(nil), Expected: result}
 	stream.Copy = func(w io.Writer) (backups.Result, error) {
 		_, err := io.WriteString(w, "rows")
 		return result, err
 	}
 
-	return backups.Source{
-		Open:               func() (backups.Stream, error) { return stream, nil },
+	return backups.BackupSource{
+		Open:               func() (backups.BackupStream, error) { return stream, nil },
 		ReportStored:       func() error { return nil },
 		ExpiredChangeFiles: ExpiredChangeFiles,
 	}
@@ -121,9 +121,9 @@ func (f *journalFixture) backUp(of backups.JournalOrigin, entries string) (path 
 	return path
 }
 
-func (f *journalFixture) plan(gate Options) (*Plan, error) {
+func (f *journalFixture) plan(gate Options) (*RestorePlan, error) {
 	f.choice.Destination = f.output.Dir
-	plan, err := NewPlan(f.t.Context(), &f.choice, gate)
+	plan, err := NewRestorePlan(f.t.Context(), &f.choice, gate)
 	f.t.Cleanup(plan.Close)
 	return plan, err
 }
@@ -280,7 +280,7 @@ func TestJournalOfStoppedGateIsSavedOnlyIfItGrew(t *testing.T) {
 	f.expect("first 00:02 12")
 }
 
-func TestRestoreRequiresChoiceIfOtherTimelinesHaveJournals(t *testing.T) {
+func TestRestoreRequiresTimelineFlagIfJournalsAreAmbiguous(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
@@ -351,7 +351,7 @@ func TestIncompleteJournalIsNotReportedAsBackedUp(t *testing.T) {
 	f.expect("first 00:04 123")
 }
 
-func TestRetentionKeepsJournalEntriesLostInRollback(t *testing.T) {
+func TestPruningKeepsBackupsOfRolledBackJournalEntries(t *testing.T) {
 	f := newJournalFixture(t)
 	f.output.Keep = 1
 	f.backUp(firstGate, "1")
@@ -400,7 +400,7 @@ func TestEncryptedChangeFileIsPreferredInBucket(t *testing.T) {
 	whole := changeFile{JournalOrigin: firstGate, Whole: true, End: position{Offset: 10}}
 	bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		const version = "<Version><Key>%s</Key><IsLatest>true</IsLatest></Version>"
-		fmt.Fprintf(w, "<ListVersionsResult>"+version+version+"</ListVersionsResult>", whole.NewName(false), whole.NewName(true))
+		fmt.Fprintf(w, "<ListVersionsResult>"+version+version+"</ListVersionsResult>", whole.StorageName(false), whole.StorageName(true))
 	}))
 	defer bucket.Close()
 

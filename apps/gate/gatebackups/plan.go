@@ -47,8 +47,8 @@ type Options struct {
 	HasUpstream, HasBucket, StoresUnknown bool
 }
 
-// Plan lists the backup and the revocation journals that a gate's restore will read.
-type Plan struct {
+// RestorePlan lists the backup and the revocation journals that a gate's restore will read.
+type RestorePlan struct {
 	backups.PlanSummary               // if the operator named the backup file, only Backup is set
 	Journals            []string      `json:"journals"` // the paths of the live journals
 	Copies              []JournalCopy `json:"journalCopies"`
@@ -65,10 +65,10 @@ type Plan struct {
 	opened  []io.Closer
 }
 
-// NewPlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
+// NewRestorePlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
 // copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
-func NewPlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*Plan, error) {
-	p := &Plan{choice: ch, gate: gate}
+func NewRestorePlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*RestorePlan, error) {
+	p := &RestorePlan{choice: ch, gate: gate}
 	for _, location := range gate.Replay {
 		if err := p.addJournal(ctx, location); err != nil {
 			return p, err
@@ -105,11 +105,11 @@ func NewPlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*P
 }
 
 // AllJournalCopies returns p.Copies, plus the plain copies that replace a lost journal.
-func (p *Plan) AllJournalCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
+func (p *RestorePlan) AllJournalCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
 
 // OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
 // incomplete copies, which cause the grants to be paused.
-func (p *Plan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
+func (p *RestorePlan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
 	for _, f := range p.sources.Live {
 		if p.distrusts(f) {
 			copies = append(copies, f)
@@ -131,20 +131,20 @@ func (p *Plan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) 
 	return complete, copies
 }
 
-func (p *Plan) Close() {
+func (p *RestorePlan) Close() {
 	for _, journal := range p.opened {
 		_ = journal.Close()
 	}
 }
 
 // chooseBackup selects the backup, fills in p.PlanSummary, and adds the journals that are stored with that backup.
-func (p *Plan) chooseBackup(ctx context.Context) error {
+func (p *RestorePlan) chooseBackup(ctx context.Context) error {
 	ch := p.choice
 	if ch.File != "" {
 		return p.takeNamedBackup(ctx)
 	}
 
-	plan, err := ch.Plan(ctx, backups.OrganisationSeries("gate", p.gate.Provider))
+	plan, err := ch.Plan(ctx, backups.OrganisationSeriesName("gate", p.gate.Provider))
 	if err != nil {
 		return err
 	}
@@ -160,11 +160,11 @@ func (p *Plan) chooseBackup(ctx context.Context) error {
 	return addJournals(ch, plan, b, &p.sources)
 }
 
-func (p *Plan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
+func (p *RestorePlan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
 
 // checkIsOwn returns an error if there are several timelines and the latest may not be this gate's. A test restore could have
 // created it while the gate was down.
-func (p *Plan) checkIsOwn(plan backups.Plan) error {
+func (p *RestorePlan) checkIsOwn(plan backups.Plan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
 
@@ -182,7 +182,7 @@ func (p *Plan) checkIsOwn(plan backups.Plan) error {
 
 // withFurtherChangeFiles returns c plus the change files that it finds in the gate's backup-dir and next to each plain journal
 // copy. Without those files, restoring a backup that was copied elsewhere would undo later erasures.
-func (p *Plan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
+func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
 	if more := ch.ListBackupDir(ctx, c); len(more.JournalChanges) > 0 {
 		ch.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
@@ -218,7 +218,7 @@ func withChangeFiles(c, more backups.Catalog) backups.Catalog {
 
 // listBeside lists the directory or bucket that contains the named backup. A failure is only a warning, because a restore must
 // work without list permission.
-func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
+func (p *RestorePlan) listBeside(ctx context.Context) backups.Catalog {
 	ch := p.choice
 	if ch.File == "-" {
 		return backups.Catalog{}
@@ -232,7 +232,7 @@ func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
 }
 
 // takeNamedBackup uses the backup that the operator has named, and adds the journals that are stored beside it or in backup-dir.
-func (p *Plan) takeNamedBackup(ctx context.Context) error {
+func (p *RestorePlan) takeNamedBackup(ctx context.Context) error {
 	ch := p.choice
 	p.Backup = ch.File
 	if ch.PlanOnly && ch.File != "-" && !s3.IsURL(ch.File) { // PlanOnly never opens the file, so check that it exists
@@ -241,7 +241,7 @@ func (p *Plan) takeNamedBackup(ctx context.Context) error {
 		}
 	}
 	if p.gate.Migrating || p.gate.NoChanges || !ch.Until.IsZero() {
-		return ch.UseNamedFile()
+		return ch.SelectExplicitBackupFile()
 	}
 	ch.Backup = ch.File
 	catalog := p.withFurtherChangeFiles(ctx, p.listBeside(ctx))
@@ -252,12 +252,12 @@ func (p *Plan) takeNamedBackup(ctx context.Context) error {
 		}
 		return p.addJournalsBeside(catalog, b)
 	}
-	catalog = catalog.WithSeriesPrefix(backups.OrganisationSeries("gate", p.gate.Provider))
+	catalog = catalog.WithSeriesPrefix(backups.OrganisationSeriesName("gate", p.gate.Provider))
 	return addOwnJournals(ch, catalog, p.gate.ServedTimelines, p.changesNothing(), &p.sources)
 }
 
 // addJournalsBeside adds the journals in c that must be replayed after b, just as if b had been chosen automatically from c.
-func (p *Plan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
+func (p *RestorePlan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
 	own := backups.Timeline{ID: b.Timeline, Owner: backups.SeriesOwner(b.Series), Last: b.Time}
 	for _, t := range c.WithSeriesPrefix(own.Owner).Timelines() {
 		if t.ID == own.ID {
@@ -270,7 +270,7 @@ func (p *Plan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
 // bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest files. If
 // the gate keeps the files on its own disk, backups without file content are skipped. If it is not known where the gate keeps
 // them, p.Alternative is set to the newest backup with file content.
-func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
+func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
 	best := newestFirst[0]
@@ -299,7 +299,7 @@ func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 }
 
 // addJournal adds a journal to the plan. location names either a live journal or one change file of a stored journal.
-func (p *Plan) addJournal(ctx context.Context, location string) error {
+func (p *RestorePlan) addJournal(ctx context.Context, location string) error {
 	if backups.IsJournalChangeFile(path.Base(location)) {
 		catalog, err := p.choice.List(ctx, backups.ParentLocation(location))
 		if err != nil {
@@ -320,7 +320,7 @@ func (p *Plan) addJournal(ctx context.Context, location string) error {
 
 // findPlainCopies records which files in p.sources.Live are only plain copies of a lost journal. It also records their
 // directories, where change files may have later entries.
-func (p *Plan) findPlainCopies() {
+func (p *RestorePlan) findPlainCopies() {
 	for _, f := range p.sources.Live {
 		id, err := JournalID(f) // if this is not a journal, the replay will report it
 		if err != nil || p.hasOriginal(id) {
@@ -338,7 +338,7 @@ func (p *Plan) findPlainCopies() {
 }
 
 // hasOriginal reports whether the plan has the journal with this ID in a file that is not a plain copy.
-func (p *Plan) hasOriginal(id string) bool {
+func (p *RestorePlan) hasOriginal(id string) bool {
 	return slices.ContainsFunc(p.sources.Live, func(f *os.File) bool {
 		found, _ := JournalID(f)
 		return found == id && !datedCopyName.MatchString(filepath.Base(f.Name()))
@@ -347,19 +347,19 @@ func (p *Plan) hasOriginal(id string) bool {
 
 // seemsRetired reports whether a journal copy ends so long before the backup that its gate had probably been retired. Only the
 // backup's content can show for certain whether that gate was still running.
-func (p *Plan) seemsRetired(c JournalCopy) bool {
+func (p *RestorePlan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
 
 // accepts reports whether the operator has agreed, with AcceptJournalCopyFlag, to treat a journal copy from the given time as complete.
-func (p *Plan) accepts(copied time.Time) bool {
+func (p *RestorePlan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
 
 // distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy, or if a
 // stored copy has entries that it lacks. So a rolled-back journal stays incomplete even after it outgrows the stored copy. The
 // operator can override this with AcceptJournalCopyFlag.
-func (p *Plan) distrusts(live *os.File) bool {
+func (p *RestorePlan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // if this is not a journal, the replay will report it
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
@@ -373,7 +373,7 @@ func OldestCopyTime(copies []JournalCopy) time.Time {
 }
 
 // Lines describes the plan for the operator.
-func (p *Plan) Lines() (lines []string) {
+func (p *RestorePlan) Lines() (lines []string) {
 	lines = []string{"backup: " + p.Backup}
 	if !p.RecoveryPoint.IsZero() {
 		lines = p.PlanSummary.Lines()
@@ -404,7 +404,7 @@ func (p *Plan) Lines() (lines []string) {
 	return lines
 }
 
-func (p *Plan) describeCopy(c JournalCopy) string {
+func (p *RestorePlan) describeCopy(c JournalCopy) string {
 	if c.Time.IsZero() {
 		return fmt.Sprintf("journal: the copy of %s is unusable or dated in the future, so all grants may be paused", c.ID)
 	}
@@ -422,7 +422,7 @@ const withoutFilesSuffix = "-without-files"
 // cause a backup with files to expire.
 func BackupSeriesName(provider registry.ID, withFiles bool) string {
 	if withFiles {
-		return backups.OrganisationSeries("gate", provider)
+		return backups.OrganisationSeriesName("gate", provider)
 	}
-	return backups.OrganisationSeries("gate", provider) + withoutFilesSuffix
+	return backups.OrganisationSeriesName("gate", provider) + withoutFilesSuffix
 }

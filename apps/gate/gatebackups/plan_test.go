@@ -128,7 +128,7 @@ func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 
 // When backups are made in quick succession, each is named after the next unused second. Retention deletes old backups, so
 // earlier names become free again. A restore must still choose the backup that was made last.
-func TestRestoreChoosesLastOfRapidBackups(t *testing.T) {
+func TestRestoreChoosesLatestBackupWithinSameSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)
 		f.output.Now = time.Now
@@ -200,7 +200,7 @@ func TestRestoreDoesNotGuessJournalsIfBackupLacksTimeline(t *testing.T) {
 					gate.Replay = []string{f.journal(firstGate, test.live).Name()}
 				}
 
-				plan, err := NewPlan(t.Context(), &f.choice, gate)
+				plan, err := NewRestorePlan(t.Context(), &f.choice, gate)
 				t.Cleanup(plan.Close)
 				if test.want == refused {
 					if err == nil || !strings.Contains(err.Error(), "--timeline") || !strings.Contains(err.Error(), "--no-changes") {
@@ -244,7 +244,7 @@ func TestReplayCanBeStoppedAtGivenChangeFile(t *testing.T) {
 
 // A test restore ran while the gate was down, so its timeline is the latest and does not overlap with the gate's. A restore must
 // not choose it automatically.
-func TestRestoreDoesNotAutoSelectLaterForeignTimeline(t *testing.T) {
+func TestRestoreDoesNotDefaultToTestRestoreTimeline(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(laterGate, "9")

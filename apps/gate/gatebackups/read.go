@@ -78,7 +78,7 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 			env.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
 				"the entries between %s and that rollback are lost", c.ID, b.tip.Time.Format(time.RFC3339))
 		}
-		env.WarnOfOldObjectVersions(backups.FilesOf(b.changeFiles))
+		env.WarnOfOldObjectVersions(backups.EmbeddedFiles(b.changeFiles))
 	}
 }
 
@@ -181,7 +181,7 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 		return changeFile{}, err
 	}
 
-	for i, f := range backups.Prefetch(ctx, backups.FilesOf(changeFiles)) {
+	for i, f := range backups.Prefetch(ctx, backups.EmbeddedFiles(changeFiles)) {
 		p := changeFiles[i]
 		if f.NeedsDownload() { // not prefetched, so the object may be corrupt
 			f = f.WithSubstitutes(js.detour(p))
@@ -239,7 +239,7 @@ func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions [
 }
 
 func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, changeFiles []changeFile) error {
-	for i, f := range backups.Prefetch(ctx, backups.FilesOf(changeFiles)) {
+	for i, f := range backups.Prefetch(ctx, backups.EmbeddedFiles(changeFiles)) {
 		if err := copyChangeFile(ctx, in, w, f, changeFiles[i].Length()); err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ type JournalSource struct {
 	Origin  backups.JournalOrigin
 	Country registry.Country // the provider's country
 
-	// Compare lets the running gate check itself against the stored files, as in backups.Source. It is nil if the gate is
+	// Compare lets the running gate check itself against the stored files, as in backups.BackupSource. It is nil if the gate is
 	// stopped.
 	Compare func(path string) error
 
@@ -43,9 +43,9 @@ type JournalSource struct {
 	Whole bool
 }
 
-// ErrUnknownJournal is returned if JournalSource.Stopped or Incomplete is set, and the timeline has no earlier copy of the
+// ErrFirstCopyNeedsRunningGate is returned if JournalSource.Stopped or Incomplete is set, and the timeline has no earlier copy of the
 // journal.
-var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
+var ErrFirstCopyNeedsRunningGate = errors.New("the first copy of a journal needs its running gate")
 
 // saver holds the state of one SaveJournal call.
 type saver struct {
@@ -60,7 +60,7 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 	if from.Whole { // a complete copy is part of a full backup
 		retry = backups.LongRetry
 	}
-	to, err := output.OpenDestination(backups.Source{Compare: from.Compare}, from.Country, retry)
+	to, err := output.OpenDestination(backups.BackupSource{Compare: from.Compare}, from.Country, retry)
 	if err != nil {
 		return "", err
 	}
@@ -71,11 +71,11 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 	if err != nil {
 		return "", err
 	}
-	_ = to.CheckServerNotBehind(backups.FilesOf(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
+	_ = to.CheckServerForRollback(backups.EmbeddedFiles(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
 
 	onlyGrowth := from.Stopped || from.Incomplete
 	if onlyGrowth && len(stored) == 0 {
-		return "", ErrUnknownJournal
+		return "", ErrFirstCopyNeedsRunningGate
 	}
 	if err := s.warnOfRollback(ctx, from, stored); err != nil {
 		return "", err
@@ -108,7 +108,7 @@ func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrig
 
 	base := own[len(own)-1]
 	first := changeFile{JournalOrigin: base.JournalOrigin, Time: base.Time}
-	files, err := s.to.List(ctx, first.NameBeforeTime(), first.NameWithTime())
+	files, err := s.to.List(ctx, first.NamePrefixWithoutTime(), first.NamePrefixWithTime())
 	later := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool { return p.JournalOrigin == base.JournalOrigin })
 	return append([]changeFile{base}, later...), err
 }
@@ -184,7 +184,7 @@ func (s saver) putChangeFile(ctx context.Context, p changeFile, journal io.Reade
 	}
 	p.Size = size
 
-	name := p.NewName(s.to.IsEncrypted())
+	name := p.StorageName(s.to.IsEncrypted())
 	if i := slices.IndexFunc(stored, func(other changeFile) bool { return other.Name == name }); i >= 0 {
 		if stored[i].Damaged {
 			return "", fmt.Errorf("%s was truncated within a second: check its disk, and run the command again", stored[i].Path())

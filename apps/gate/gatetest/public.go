@@ -19,7 +19,7 @@ func RunInSynctest(t *testing.T, test func(*testing.T)) {
 // variables.
 func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 	makeCoders.Do(func() {
-		w := NewInBubble(t)
+		w := NewForSynctest(t)
 		rogue.Must(w.Resolver().Resolve(t.Context(), string(w.Passport().ID)))
 	})
 	synctest.Test(t, test)
@@ -29,11 +29,11 @@ func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 // and their channels must not belong to a bubble.
 var makeCoders sync.Once
 
-// NewWithHTTPS is like NewInBubble, but its gates have https URLs. Tests of company code need them, because that code ignores its
+// NewWithHTTPS is like NewForSynctest, but its gates have https URLs. Tests of company code need them, because that code ignores its
 // transport for http://localhost and dials real sockets. World.Transport reaches these gates without TLS, and also carries their
 // notices.
 func NewWithHTTPS(t testing.TB) *World {
-	w := NewInBubble(t)
+	w := NewForSynctest(t)
 	w.public = true
 	w.Transport.DialTLSContext = w.Transport.DialContext
 	return w
@@ -41,5 +41,5 @@ func NewWithHTTPS(t testing.TB) *World {
 
 // ServeDomain serves h at https://domain. The world must come from NewWithHTTPS.
 func (w *World) ServeDomain(domain string, h http.Handler) {
-	w.vaults.Store(domain+":443", w.Server(h).Listener.Addr().String())
+	w.vaults.Store(domain+":443", w.StartServer(h).Listener.Addr().String())
 }

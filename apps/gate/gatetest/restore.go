@@ -9,25 +9,25 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// NewWithRestorableRegistry is like NewInBubble, but its trust file also lists the new log that World.Restore starts.
+// NewWithRestorableRegistry is like NewForSynctest, but its trust file also lists the new log that World.RestoreRegistry starts.
 func NewWithRestorableRegistry(t testing.TB) *World {
-	w := NewInBubble(t)
-	w.TrustFile += "log " + w.registry.Restore(w.registry).VerifierKey() + "\n"
+	w := NewForSynctest(t)
+	w.TrustFile += "log " + w.registry.RestoreFromBackup(w.registry).VerifierKey() + "\n"
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
 	return w
 }
 
-// Backup returns a snapshot of the registry, for Restore.
-func (w *World) Backup() *rogue.Registry {
+// SnapshotRegistry returns a snapshot of the registry, for Restore.
+func (w *World) SnapshotRegistry() *rogue.Registry {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.registry.Fork()
 }
 
-// Restore rolls the registry back to a snapshot from Backup, and starts a new timeline.
-func (w *World) Restore(backup *rogue.Registry) {
+// RestoreRegistry rolls the registry back to a snapshot from Backup, and starts a new timeline.
+func (w *World) RestoreRegistry(backup *rogue.Registry) {
 	w.settle()
-	w.publish(func() { w.registry = w.registry.Restore(backup) })
+	w.publish(func() { w.registry = w.registry.RestoreFromBackup(backup) })
 }
 
 // UpdateWithKey is like Update, but signs with the given rotation key instead of the first one.

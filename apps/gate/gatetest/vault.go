@@ -33,7 +33,7 @@ type Vault struct {
 // leaves unset is created in a temporary directory.
 func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	v := new(Vault)
-	server := w.Server(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+	server := w.StartServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		if w.ahead.Load() != 0 {
 			to.Header().Set("Date", w.Now().UTC().Format(http.TimeFormat))
 		}
@@ -58,7 +58,7 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 
 	w.CreateMissingStores(&v.Config)
 	v.Gate = v.StartAnotherGate()
-	v.Serve(v.Gate)
+	v.SetHandler(v.Gate)
 	w.T.Cleanup(server.Close)
 	return v
 }
@@ -95,8 +95,8 @@ func (v *Vault) StartAnotherGate() *gate.Gate {
 	return g
 }
 
-// Serve makes h handle all further requests to the vault's address. It is safe for concurrent use.
-func (v *Vault) Serve(h http.Handler) { v.handler.Store(&h) }
+// SetHandler makes h handle all further requests to the vault's address. It is safe for concurrent use.
+func (v *Vault) SetHandler(h http.Handler) { v.handler.Store(&h) }
 
 // WaitIdle waits until all request handlers have returned. A client can receive its whole response before that.
 func (v *Vault) WaitIdle() {

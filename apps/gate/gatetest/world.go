@@ -55,7 +55,7 @@ type World struct {
 	mu       sync.Mutex
 	registry *rogue.Registry
 	sealed   time.Time // when the view field was last built
-	view     rogue.View
+	view     rogue.Snapshot
 	faults   map[registry.ID]http.HandlerFunc
 	lookups  map[registry.ID]int
 }
@@ -65,9 +65,9 @@ func New(t testing.TB) *World {
 	return newWorld(t, false)
 }
 
-// NewInBubble is like New, for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. A gate's
+// NewForSynctest is like New, for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. A gate's
 // timeouts and background work then depend neither on the machine's speed nor on the date.
-func NewInBubble(t testing.TB) *World {
+func NewForSynctest(t testing.TB) *World {
 	w := newWorld(t, true)
 	w.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if found, ok := w.vaults.Load(address); ok {
@@ -82,7 +82,7 @@ func newWorld(t testing.TB, inBubble bool) *World {
 	w := &World{T: t, inBubble: inBubble, registry: rogue.New(),
 		Transport: &http.Transport{MaxIdleConnsPerHost: 128, ExpectContinueTimeout: time.Minute},
 		faults:    map[registry.ID]http.HandlerFunc{}, lookups: map[registry.ID]int{}}
-	node := w.Server(http.HandlerFunc(w.answer))
+	node := w.StartServer(http.HandlerFunc(w.answer))
 	t.Cleanup(w.Transport.CloseIdleConnections)
 	w.TrustFile = "log " + w.registry.VerifierKey() + "\nquorum none\n"
 	w.Node = node.URL
@@ -92,10 +92,10 @@ func newWorld(t testing.TB, inBubble bool) *World {
 }
 
 // AddNode starts another node of the registry, and returns its URL. Trust does not list it.
-func (w *World) AddNode() string { return w.Server(http.HandlerFunc(w.answer)).URL }
+func (w *World) AddNode() string { return w.StartServer(http.HandlerFunc(w.answer)).URL }
 
-// Server starts an HTTP server for h in this world, which runs until the test ends.
-func (w *World) Server(h http.Handler) *httptest.Server {
+// StartServer starts an HTTP server for h in this world, which runs until the test ends.
+func (w *World) StartServer(h http.Handler) *httptest.Server {
 	if w.inBubble {
 		return memnet.Serve(w.T, h)
 	}
@@ -122,7 +122,7 @@ func (w *World) resolverOptions() resolver.Options {
 func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/records/"), "/")
 	if r.URL.Path == wire.PathEvents {
-		id = string(EventStreamID)
+		id = string(EventStreamFaultID)
 	}
 
 	w.mu.Lock()
@@ -183,9 +183,9 @@ func (w *World) Resolver() *resolver.Resolver {
 	return r
 }
 
-// EventStreamID is a placeholder record ID. Pass it to SetFault to install a handler for the event stream, which the fake
+// EventStreamFaultID is a placeholder record ID. Pass it to SetFault to install a handler for the event stream, which the fake
 // registry otherwise lacks.
-const EventStreamID registry.ID = "events"
+const EventStreamFaultID registry.ID = "events"
 
 // SetFault makes fault handle the registry's lookups of one record. A nil fault restores normal responses.
 func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
@@ -277,7 +277,7 @@ type Organisation struct {
 
 func (w *World) organisation(content registry.Record) Organisation {
 	content.Kind = registry.Organisation
-	content.Jurisdiction = rogue.Country
+	content.Jurisdiction = rogue.DefaultCountry
 	var o Organisation
 	o.Record, o.Signer = w.create(content, "sign-1", registry.UseSign)
 	o.Accredit(registry.OrgActive, 1)

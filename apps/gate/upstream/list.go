@@ -16,7 +16,7 @@ import (
 // maxListing limits the size of an upstream's listing in bytes. That is enough for some 50,000 files in one folder.
 const maxListing = 32 << 20
 
-// scratchMaxAge is the age at which an upload's temporary file is assumed to be left over from a killed gate. ListAll then
+// scratchMaxAge is the age at which an upload's temporary file is assumed to be left over from a killed gate. ListIncludingInvalidNames then
 // removes it.
 const scratchMaxAge = 48 * time.Hour
 
@@ -48,7 +48,7 @@ type entry struct {
 // List returns the direct children of a folder, sorted by name, without the names that CheckPath rejects. It tries WebDAV
 // first, and then a Solid container. A folder that does not exist is empty, unless the root is missing too.
 func (v *Client) List(ctx context.Context, dir string) ([]Item, error) {
-	items, err := v.ListAll(ctx, dir)
+	items, err := v.ListIncludingInvalidNames(ctx, dir)
 	return usable(items), err
 }
 
@@ -56,12 +56,12 @@ func usable(items []Item) []Item {
 	return slices.DeleteFunc(items, func(i Item) bool { return CheckPath(i.Name) != nil })
 }
 
-// ListAll is like List, but includes the names that CheckPath rejects.
-func (v *Client) ListAll(ctx context.Context, dir string) ([]Item, error) {
+// ListIncludingInvalidNames is like List, but includes the names that CheckPath rejects.
+func (v *Client) ListIncludingInvalidNames(ctx context.Context, dir string) ([]Item, error) {
 	return v.ListSubfolder(ctx, strings.TrimSuffix(dir, "/")+"/", "")
 }
 
-// ListSubfolder is like ListAll, but lists the named subfolder of dir, or dir itself if name is empty. Both dir and name end in a
+// ListSubfolder is like ListIncludingInvalidNames, but lists the named subfolder of dir, or dir itself if name is empty. Both dir and name end in a
 // slash. A missing subfolder is reported as empty, unless its parent lists it, in which case the error is ErrListedFolderMissing.
 func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
@@ -129,7 +129,7 @@ func (v *Client) HasFiles(ctx context.Context, dir string) (bool, error) {
 	return false, nil
 }
 
-// list is like ListAll, but includes the gate's scratch files.
+// list is like ListIncludingInvalidNames, but includes the gate's scratch files.
 func (v *Client) list(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.listExisting(ctx, dir)
 	if err == errNoFolder {

@@ -115,7 +115,7 @@ func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 		must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))
 	}
 
-	items, err := v.ListAll(t.Context(), "s/")
+	items, err := v.ListIncludingInvalidNames(t.Context(), "s/")
 	must(t, err)
 	if left, _ := os.ReadDir(filepath.Join(root, "s")); len(items) > 0 || len(left) != 1 || left[0].Name() != recent {
 		t.Errorf("listed %v, left %v; want nothing listed, and only the recent file left", items, left)

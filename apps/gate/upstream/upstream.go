@@ -102,7 +102,7 @@ func New(base string, o Options) (*Client, error) {
 		// Apache and Node close an idle connection after 5 s. An upload on a connection that they are closing cannot be
 		// retried.
 		t.IdleConnTimeout = 4 * time.Second
-		o.Transport = outbound.Failover(t)
+		o.Transport = outbound.WrapWithFailover(t)
 	}
 	return &Client{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
 }
@@ -234,7 +234,7 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 // folder, a request without a body is retried for a few seconds.
 func (v *Client) status(ctx context.Context, r request) (int, error) {
 	locked := errors.New("locked")
-	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.On(locked)}
+	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.IfErrorIs(locked)}
 	status, err := retry.Do(ctx, policy, func() (int, error) {
 		resp, err := v.send(ctx, r)
 		if err != nil {

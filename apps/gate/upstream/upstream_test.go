@@ -21,7 +21,7 @@ import (
 
 // The server sends many headers with the value "vault", and the caller sends many with the value "caller". Only ETag and If-Match
 // may be forwarded.
-func TestForwardPassesOnlyAllowlistedHeaders(t *testing.T) {
+func TestOnlyAllowlistedHeadersAreForwarded(t *testing.T) {
 	seen := make(chan *http.Request, 1)
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		seen <- r
@@ -106,7 +106,7 @@ func TestNewRejectsBadSettingsWithoutLeakingSecrets(t *testing.T) {
 
 // Statuses about the file itself are passed on, without the server's body or headers. Redirects and the server's own
 // failures become errors.
-func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
+func TestOnlyExpectedStatusCodesAreForwarded(t *testing.T) {
 	var status atomic.Int64
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {

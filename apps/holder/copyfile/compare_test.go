@@ -9,7 +9,7 @@ import (
 
 // Two copies hold different versions of one file. The newer copy is considered complete only if the gate's timestamp or revision
 // shows that its version is the later one. The modification time proves nothing, because clients set it.
-func TestComparisonTrustsOnlyStoredTimeAndRevision(t *testing.T) {
+func TestVersionComparisonIgnoresClientModificationTime(t *testing.T) {
 	monday := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	tuesday := monday.AddDate(0, 0, 1)
 	revised := func(series string, number int64, sum string) File {
@@ -36,7 +36,7 @@ func TestComparisonTrustsOnlyStoredTimeAndRevision(t *testing.T) {
 		"restored since the write": {was: revised("a", 1, "old"), now: revised("a", 2, "other"), succeeds: false},
 		"edited before the copy":   {was: revised("a", 1, "other"), now: revised("a", 2, "new"), succeeds: false},
 	} {
-		got := index(c.now, "new").MissingFrom(index(c.was, "old"), func(*Strand, File) bool { return false })
+		got := index(c.now, "new").LossComparedTo(index(c.was, "old"), func(*Strand, File) bool { return false })
 		if (got == MissingData{}) != c.succeeds {
 			t.Errorf("%s: Lacks = %+v, want nothing lacking: %t", name, got, c.succeeds)
 		}

@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// ReplacedFiles returns the files of an older copy that r lacks, grouped by strand. Ordinary edits on an upstream server cause
+// FilesOnlyInOlderCopy returns the files of an older copy that r lacks, grouped by strand. Ordinary edits on an upstream server cause
 // such differences, and the caller can then keep just these files instead of the whole older copy. The result is nil if r lacks
 // anything other than files, or if an affected strand has moved or reports data loss.
-func (r *Reader) ReplacedFiles(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
-	rest := r.MissingFrom(older, func(old *Strand, f File) bool {
+func (r *Reader) FilesOnlyInOlderCopy(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
+	rest := r.LossComparedTo(older, func(old *Strand, f File) bool {
 		if deleted(old, f) {
 			return true
 		}

@@ -120,7 +120,7 @@ func TestEvaluateGrantStatus(t *testing.T) {
 			f.Passport.Strands = append(f.Passport.Strands, d.Digest)
 		}
 
-		if got := Evaluate(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
+		if got := EvaluateGrantStatus(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
 			t.Errorf("%s: Judge = %+v, want %+v", v.Name, got, v.Want)
 		}
 	}

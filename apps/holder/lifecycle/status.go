@@ -45,13 +45,13 @@ type GrantStatus struct {
 	Movable  bool   // another vault would accept a grant that replaces this one
 }
 
-// IsFinal reports whether a grant with this status has ended permanently.
-func IsFinal(status string) bool {
+// IsFinalStatus reports whether a grant with this status has ended permanently.
+func IsFinalStatus(status string) bool {
 	return slices.Contains([]string{string(grant.Revoked), string(grant.Replaced), string(grant.Expired), Dropped}, status)
 }
 
-// Evaluate returns a grant's status. A vault's claim that the grant has ended is accepted only with a signed receipt.
-func Evaluate(g *grant.Content, f GrantFacts) GrantStatus {
+// EvaluateGrantStatus returns a grant's status. A vault's claim that the grant has ended is accepted only with a signed receipt.
+func EvaluateGrantStatus(g *grant.Content, f GrantFacts) GrantStatus {
 	s := GrantStatus{Status: status(g, f)}
 	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
 	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && listed

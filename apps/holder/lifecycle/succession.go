@@ -70,7 +70,7 @@ func (s Successor) is(want *grant.Content) bool {
 // and their own successors, or they would still allow access. The result is nil if the old grant has not ended.
 func SuccessorsToRevoke(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
-		mayLiveOn := !IsFinal(s.Status) || s.Status == string(grant.Replaced)
+		mayLiveOn := !IsFinalStatus(s.Status) || s.Status == string(grant.Replaced)
 		if end != nil && s.Name != end.Successor && mayLiveOn {
 			names = append(names, s.Name)
 		}

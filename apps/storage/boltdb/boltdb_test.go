@@ -56,7 +56,7 @@ func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage
 }
 
 // Updates that queue up behind a running Update share its commit, but each succeeds or fails independently.
-func TestUpdatesShareOneCommit(t *testing.T) {
+func TestConcurrentUpdatesAreCommittedTogether(t *testing.T) {
 	s := open(t, t.TempDir())
 	refused := errors.New("refused")
 	must(t, storagetest.Put(t.Context(), s, "kept", "0"))
@@ -119,7 +119,7 @@ func TestViewWaitsUntilCommitIsDurable(t *testing.T) {
 	})
 }
 
-func TestOpenRefusesLockedNewerOrForeignFile(t *testing.T) {
+func TestOpenRejectsUnusableFile(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	refused := func(want string) {

@@ -67,7 +67,7 @@ func (s *Store) canGrow() bool {
 	}
 	defer file.Close()
 
-	free, total := disk.Space(file)
+	free, total := disk.FreeAndTotalBytes(file)
 	return total == 0 || free >= minFreeBytes
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 )
 
-// Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the GetBucketVersioning
+// Check implements storage.HealthChecker. It warns if the bucket keeps deleted objects forever. It needs the GetBucketVersioning
 // permission to detect versioning, and GetLifecycleConfiguration to find a rule that expires old versions.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	if err := s.exists(ctx); err != nil {

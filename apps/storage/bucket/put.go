@@ -78,7 +78,7 @@ func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func(
 	}()
 
 	for number := 1; p.Size() > 0; number++ {
-		if err := upload.Send(ctx, number, p); err != nil {
+		if err := upload.SendPart(ctx, number, p); err != nil {
 			return wrapError("write", name, err)
 		}
 		if p, err = next(); err != nil {

@@ -107,7 +107,7 @@ func (s *Store) open(dir string) (err error) {
 func checkFormat(text string) error {
 	found, _ := strconv.Atoi(strings.TrimSpace(text))
 	if found > format {
-		return storage.NewerFormatError(found, format)
+		return storage.FormatTooNewError(found, format)
 	}
 	if found != format {
 		return errors.New(`its file "format" was not written by a gate: name another directory`)
@@ -228,7 +228,7 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if free, total := disk.Space(f); free < min(reserve, total/8) {
+		if free, total := disk.FreeAndTotalBytes(f); free < min(reserve, total/8) {
 			return fmt.Errorf("%w: the last %d KiB of the disk are kept for revocations and receipts", storage.ErrFull, free>>10)
 		}
 

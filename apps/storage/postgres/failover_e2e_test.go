@@ -133,7 +133,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 		"grant select on dcann_gate_format to plain"))
 	plain := open(t, strings.Replace(pair.URL, "gate:", "plain:", 1))
 	for _, names := range []string{"*", ""} {
-		storagetest.SetParameter(t, pair.Primary.URL(), "synchronous_standby_names", names)
+		storagetest.SetPostgresParameter(t, pair.Primary.URL(), "synchronous_standby_names", names)
 		wantWarning := names == ""
 		if warnings, err := plain.Check(t.Context()); err != nil || (len(warnings) == 1) != wantWarning {
 			t.Errorf("synchronous_standby_names=%q: Check = %q, %v; want a warning: %t", names, warnings, err, wantWarning)
@@ -146,7 +146,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	must(t, storagetest.Put(t.Context(), pooled, "lost", "v"))
 
 	// Check warns if a synchronous standby is required but none is connected.
-	storagetest.SetParameter(t, pair.Primary.URL(), "synchronous_standby_names", "*")
+	storagetest.SetPostgresParameter(t, pair.Primary.URL(), "synchronous_standby_names", "*")
 	testkit.RetryUntilOK(t, func() error {
 		warnings, err := plain.Check(t.Context())
 		if len(warnings) != 1 || !strings.Contains(warnings[0], "none is connected") {
@@ -157,7 +157,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 
 	// Demote the old primary to read-only, without closing its connections.
 	generations := map[*Store]uint64{direct: direct.Generation(), pooled: pooled.Generation()}
-	storagetest.SetParameter(t, pair.Primary.URL(), "default_transaction_read_only", "on")
+	storagetest.SetPostgresParameter(t, pair.Primary.URL(), "default_transaction_read_only", "on")
 	unavailable("without a primary", direct)
 	pair.Promote(t)
 	must(t, get(t, direct, "kept"))

@@ -80,7 +80,7 @@ func prepare(s *session) error {
 		return fmt.Errorf("cannot read the table dcann_gate_format: %w", err)
 	}
 	if found > format {
-		return storage.NewerFormatError(found, format)
+		return storage.FormatTooNewError(found, format)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 // Generation implements storage.Reconnector.
 func (s *Store) Generation() uint64 { return s.pool.generation.Load() }
 
-// Check implements storage.Checker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none
+// Check implements storage.HealthChecker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none
 // is connected.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	// Any database user may read these columns. The condition on datid excludes logical replication subscribers: unlike standbys,

@@ -21,7 +21,7 @@ func open(t *testing.T, url string) *Store {
 
 // TestStoreOnRealPostgres tests the store against a real PostgreSQL server.
 func TestStoreOnRealPostgres(t *testing.T) {
-	database := storagetest.Postgres(t)
+	database := storagetest.StartPostgres(t)
 	t.Run("contract", func(t *testing.T) {
 		// Defaults that an operator may have chosen, and that the store must not depend on.
 		url := database(t) + "&default_transaction_isolation=serializable&synchronous_commit=off"

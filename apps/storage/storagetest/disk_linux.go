@@ -14,7 +14,7 @@ import (
 // a private mount namespace of the goroutine's thread.
 func MountSmallDisk(t testing.TB) string {
 	t.Helper()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	dir := t.TempDir()
 	runtime.LockOSThread() // never unlocked, so that no other goroutine reuses this thread
 	Must(t, syscall.Unshare(syscall.CLONE_NEWNS))

@@ -14,11 +14,11 @@ import (
 // use.
 type S3FaultProxy struct {
 	URL   string
-	fault atomic.Pointer[Fault]
+	fault atomic.Pointer[S3FaultHandler]
 }
 
-// Fault handles a request in place of the S3 server. It may call next to forward the request to the server.
-type Fault func(w http.ResponseWriter, r *http.Request, next http.Handler)
+// S3FaultHandler handles a request in place of the S3 server. It may call next to forward the request to the server.
+type S3FaultHandler func(w http.ResponseWriter, r *http.Request, next http.Handler)
 
 // NewS3FaultProxy starts a proxy for the S3 server at endpoint, initially without a fault.
 func NewS3FaultProxy(t testing.TB, endpoint string) *S3FaultProxy {
@@ -41,7 +41,7 @@ func NewS3FaultProxy(t testing.TB, endpoint string) *S3FaultProxy {
 }
 
 // Inject replaces the proxy's fault.
-func (p *S3FaultProxy) Inject(fault Fault) { p.fault.Store(&fault) }
+func (p *S3FaultProxy) Inject(fault S3FaultHandler) { p.fault.Store(&fault) }
 
 // ClearFault makes the proxy forward all requests unchanged again.
 func (p *S3FaultProxy) ClearFault() { p.fault.Store(nil) }

@@ -19,9 +19,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the returned function creates an empty
+// StartPostgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the returned function creates an empty
 // database and returns its URL.
-func Postgres(t testing.TB) (database func(testing.TB) string) {
+func StartPostgres(t testing.TB) (database func(testing.TB) string) {
 	t.Helper()
 	s := newPrimary(t)
 	return func(t testing.TB) string {
@@ -145,7 +145,7 @@ func (p *PrimaryAndStandby) WaitForStandby(t testing.TB) {
 func (p *PrimaryAndStandby) StopReplication(t testing.TB) {
 	t.Helper()
 	p.WaitForStandby(t)
-	SetParameter(t, p.Standby.URL(), "primary_conninfo", "")
+	SetPostgresParameter(t, p.Standby.URL(), "primary_conninfo", "")
 	AwaitSQLCondition(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
 }
 
@@ -194,8 +194,8 @@ server_login_retry = 0
 	return url
 }
 
-// SetParameter changes a configuration parameter of a running PostgreSQL server, and waits until it takes effect.
-func SetParameter(t testing.TB, url, name, value string) {
+// SetPostgresParameter changes a configuration parameter of a running PostgreSQL server, and waits until it takes effect.
+func SetPostgresParameter(t testing.TB, url, name, value string) {
 	t.Helper()
 	Must(t, ExecSQL(t.Context(), url, "alter system set "+name+" = '"+value+"'"))
 	Must(t, ExecSQL(t.Context(), url, "select pg_reload_conf()"))

@@ -19,7 +19,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	t.Helper()
 	p := proc.Start(t, cmd)
 	t.Cleanup(func() { p.Stop(stop) })
-	Must(t, p.Await(t.Context(), func() error {
+	Must(t, p.AwaitCondition(t.Context(), func() error {
 		attempt, cancel := context.WithTimeout(t.Context(), testkit.WaitTimeout)
 		defer cancel()
 		return ready(attempt)

@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// NginxProxy runs nginx for the rest of the test, and returns the path of its error log. The directives go in the http block, and
+// StartNginxProxy runs nginx for the rest of the test, and returns the path of its error log. The directives go in the http block, and
 // must make nginx listen on the given address.
-func NginxProxy(t testing.TB, address, directives string) (log string) {
+func StartNginxProxy(t testing.TB, address, directives string) (log string) {
 	t.Helper()
 	program := testkit.ToolPath(t, "nginx")
 	dir := t.TempDir()

@@ -109,7 +109,7 @@ func StartSolidServer(t testing.TB) (base string) {
 	cmd.Dir = filepath.Dir(socket)
 	proc.Start(t, cmd)
 	// On a busy machine, the server needs longer to start than the timeout of Process.Await allows.
-	testkit.RetryWithin(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, base)(t.Context()) })
+	testkit.RetryUntilOKWithin(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, base)(t.Context()) })
 	return base
 }
 

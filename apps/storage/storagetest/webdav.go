@@ -20,16 +20,16 @@ import (
 // Each exported function in this file starts a WebDAV server from a Debian package, on loopback, for the rest of the test. It
 // returns the URL of an empty root collection, which anybody may write to.
 
-// NginxWebDAV starts nginx with its dav and dav_ext modules.
-func NginxWebDAV(t testing.TB) (base string) {
+// StartNginxWebDAV starts nginx with its dav and dav_ext modules.
+func StartNginxWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	const module = "/usr/lib/nginx/modules/ngx_http_dav_ext_module.so"
 	d := newDAV(t, module)
 	return d.nginx("load_module "+module+";", "root DIR/files; dav_methods PUT DELETE MKCOL MOVE; dav_ext_methods PROPFIND OPTIONS;")
 }
 
-// ApacheWebDAV starts Apache with mod_dav. It serves .gz files with the header Content-Encoding: gzip.
-func ApacheWebDAV(t testing.TB) (base string) {
+// StartApacheWebDAV starts Apache with mod_dav. It serves .gz files with the header Content-Encoding: gzip.
+func StartApacheWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	const modules = "/usr/lib/apache2/modules/"
 	d := newDAV(t, modules+"mod_dav_fs.so")
@@ -53,8 +53,8 @@ func ApacheWebDAV(t testing.TB) (base string) {
 	return d.serve("apache2", "-d", d.dir, "-f", d.file("apache.conf", config), "-DFOREGROUND")
 }
 
-// SabreWebDAV starts sabre/dav under PHP-FPM, behind an nginx that does not buffer request bodies.
-func SabreWebDAV(t testing.TB) (base string) {
+// StartSabreWebDAV starts sabre/dav under PHP-FPM, behind an nginx that does not buffer request bodies.
+func StartSabreWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	const library = "/usr/share/php/Sabre/autoload.php"
 	d := newDAV(t, library)
@@ -83,8 +83,8 @@ func SabreWebDAV(t testing.TB) (base string) {
 		fastcgi_request_buffering off; fastcgi_pass unix:DIR/fpm.sock;`)
 }
 
-// RcloneWebDAV starts "rclone serve webdav" with case-insensitive file names, as on macOS and Windows.
-func RcloneWebDAV(t testing.TB) (base string) {
+// StartRcloneWebDAV starts "rclone serve webdav" with case-insensitive file names, as on macOS and Windows.
+func StartRcloneWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	d := newDAV(t)
 	return d.serve("rclone", "serve", "webdav", "files", "--addr", d.address, "--config", d.file("rclone.conf", ""),

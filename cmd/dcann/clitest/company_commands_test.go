@@ -47,7 +47,7 @@ func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 }
 
 // In --link KIND:CLAIMS, a question mark makes a claim optional, even at the very end of the value.
-func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
+func TestLinkFlagParsesOptionalClaims(t *testing.T) {
 	t.Parallel()
 	got := parseAskFlags(t, "link= Passport: birthdate?, age_over_18, given_name? ", "link=mobile", "assurance=high").Links
 	want := []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"birthdate", "given_name"},
@@ -77,7 +77,7 @@ func TestAttestFailsUntilAttestorIsAccredited(t *testing.T) {
 	node := rogue.NewNode()
 	key := testkit.Key()
 	defer node.Close()
-	id := r.Create(&registry.Record{Kind: registry.Organisation, Name: "Telecom", Jurisdiction: rogue.Country, Domain: "telecom.example",
+	id := r.Create(&registry.Record{Kind: registry.Organisation, Name: "Telecom", Jurisdiction: rogue.DefaultCountry, Domain: "telecom.example",
 		Roles: []registry.Role{registry.RoleAttestor},
 		Keys:  []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}})
 	attest := func() commandResult {
@@ -152,7 +152,7 @@ func runAgainstCoalition(t *testing.T, command string, answer any) commandResult
 	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")
 	s := &httptest.Server{Listener: rogue.Must(httpservice.ListenAdmin(admin)),
-		Config: &http.Server{Handler: adminrpc.Handle(func(*http.Request) (any, error) { return answer, nil })}}
+		Config: &http.Server{Handler: adminrpc.JSONHandler(func(*http.Request) (any, error) { return answer, nil })}}
 	s.Start()
 	defer s.Close()
 
@@ -176,6 +176,6 @@ func TestCoalitionShowsMemberCountAndLastPoll(t *testing.T) {
 	// Publishing warns if fewer than 200 members were counted.
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
 		runAgainstCoalition(t, "publish",
-			coalition.CountResult{Outcomes: map[coalition.GrantOutcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
+			coalition.AnswerCountResult{Outcomes: map[coalition.GrantOutcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
 	}
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestConnectorMovesToPostgres restores a connector's backup into PostgreSQL, and runs two connectors on that database.
-func TestConnectorMovesToPostgres(t *testing.T) {
+// TestConnectorCanBeMigratedToPostgres restores a connector's backup into PostgreSQL, and runs two connectors on that database.
+func TestConnectorCanBeMigratedToPostgres(t *testing.T) {
 	t.Parallel()
-	database := storagetest.Postgres(t)(t)
+	database := storagetest.StartPostgres(t)(t)
 	f := newServerFixture(t)
 	f.mustRun("connector", "init", "--dir", f.file("c"), "--trust", f.file("trust.txt"), "--name", "Shop",
 		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")

@@ -13,18 +13,18 @@ import (
 )
 
 // An export that cannot reach a customer's vault names that customer. Repeating the command adds the missing records.
-func TestExportIdentifiesUnreachableCustomerAndResumes(t *testing.T) {
+func TestExportWhenVaultIsUnreachable(t *testing.T) {
 	t.Parallel()
 	purchase, _ := shape.Find("purchase")
 	f := newExportFixture(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
 	out := filepath.Join(t.TempDir(), "all.CSV")
 
 	// The vault of the only customer is down.
-	f.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	f.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	f.expectExport(out, program.ExitUnavailable, string(f.alice)+"  unreachable")
 
 	// With the vault back, the second run finishes the export. A third run must not overwrite the finished export.
-	f.vault.Serve(f.vault.Gate)
+	f.vault.SetHandler(f.vault.Gate)
 	f.expectExport(out, program.ExitOK, "not read: 0; records added: 1")
 	f.expectExport(out, program.ExitUsage, "exists")
 

@@ -153,7 +153,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 
 // Each command must refuse to connect to a vault on loopback. The map's value says whether the error must suggest
 // --allow-private.
-func TestErrorForPrivateAddressSuggestsAllowPrivate(t *testing.T) {
+func TestPrivateAddressErrorSuggestsAllowPrivateFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))
 		defer site.Close()

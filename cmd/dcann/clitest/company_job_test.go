@@ -17,7 +17,7 @@ func newLookupJob(t *testing.T) (p *person, id, trust string) {
 	return p, id, p.writeFile("trust.txt", newPerson(t, address).mustRun("trust")+"\n")
 }
 
-func TestResolveKeepsModeOfOverwrittenOutputFile(t *testing.T) {
+func TestResolvePreservesOutputFilePermissions(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p, id, trust := newLookupJob(t)
 		for _, want := range []os.FileMode{0o600, 0o640} {

@@ -21,8 +21,8 @@ func resolveList(t *testing.T, url, list string, flags ...string) (code int, std
 	return code, out.String(), log.String()
 }
 
-// TestResolveAcceptsKid checks that a grant's JWT key ID ("kid"), of the form DID#KEY, resolves like the bare DID.
-func TestResolveAcceptsKid(t *testing.T) {
+// TestResolveAcceptsDIDWithKeyFragment checks that a grant's JWT key ID ("kid"), of the form DID#KEY, resolves like the bare DID.
+func TestResolveAcceptsDIDWithKeyFragment(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice.pem")

@@ -28,7 +28,7 @@ import (
 type watchedCountry struct {
 	*rogue.Registry
 	url     string
-	view    atomic.Pointer[rogue.View]
+	view    atomic.Pointer[rogue.Snapshot]
 	refuses atomic.Pointer[string] // requests with this path prefix get status 502
 	lookups atomic.Int64           // counts the requests for records or their bundles
 }
@@ -198,7 +198,7 @@ func (s *watchScene) expectPrinted(text string, want bool) {
 	}
 }
 
-func TestWatchLooksUpOnlyChangedRecordsWhenFollowingLog(t *testing.T) {
+func TestLogFollowingWatchSkipsUnchangedRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 
@@ -233,7 +233,7 @@ func TestWatchLooksUpOnlyChangedRecordsWhenFollowingLog(t *testing.T) {
 		s.expectPrinted(`"changes":[{"what":"key","name":"grant-1",`, true)
 		s.expectPrinted(`"fresh":false`, false)
 
-		s.abroad.MoveVault("https://new.example/")
+		s.abroad.SetVaultEndpoint("https://new.example/")
 		s.publish()
 		s.pass(4 * time.Second)
 		s.expectUsable("after the provider's move", enoughToFollow, "https://new.example/")
@@ -244,7 +244,7 @@ func TestWatchLooksUpOnlyChangedRecordsWhenFollowingLog(t *testing.T) {
 	})
 }
 
-func TestWatchTableHandlesOutagesRestoresAndListEdits(t *testing.T) {
+func TestWatchKeepsCustomerTableCorrectDuringDisruptions(t *testing.T) {
 	for name, scene := range map[string]func(*watchScene){
 		"the country is down": func(s *watchScene) {
 			s.home.refuses.Store(new("/"))
@@ -272,7 +272,7 @@ func TestWatchTableHandlesOutagesRestoresAndListEdits(t *testing.T) {
 			s.expectRemovedKey("by a round", s.customers[0], 25*time.Second)
 		},
 		"a restore starts a new log": func(s *watchScene) {
-			s.home.Registry = s.home.Restore(s.home.Registry)
+			s.home.Registry = s.home.RestoreFromBackup(s.home.Registry)
 			s.removeKey(s.customers[0])
 			s.home.AppendFillerLeaves(300) // pushes the key removal back, so that following the log misses it
 			s.publish()

@@ -159,7 +159,7 @@ func TestWatchingFewRecordsDoesNotReadWholeLog(t *testing.T) {
 // recovers without a restart when the file is updated.
 func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		var current atomic.Pointer[rogue.View]
+		var current atomic.Pointer[rogue.Snapshot]
 		node := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if view := current.Load(); view != nil {
 				view.ServeHTTP(w, r)
@@ -187,7 +187,7 @@ func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 		current.Store(nil)
 		expectOnce("WARNING: no new answer")
 
-		restored := original.Restore(original)
+		restored := original.RestoreFromBackup(original)
 		restored.DeactivateAlice()
 		current.Store(new(restored.Seal()))
 		expectOnce("get the new trust file")

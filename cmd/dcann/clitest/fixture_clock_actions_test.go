@@ -26,8 +26,8 @@ var nonHolderCommands = []string{
 // holderCommands returns the commands that the help lists for holders, and the subcommands of "dcann strand".
 func holderCommands() (names []string) {
 	all := documentedCommands()
-	groups := help.Groups(all[0])
-	holders := groups[slices.IndexFunc(groups, func(g help.Group) bool { return strings.Contains(g.Heading, "holders") })]
+	groups := help.CommandGroups(all[0])
+	holders := groups[slices.IndexFunc(groups, func(g help.CommandGroup) bool { return strings.Contains(g.Heading, "holders") })]
 
 	for _, c := range all {
 		name := strings.TrimPrefix(c.CommandPath(), "dcann ")

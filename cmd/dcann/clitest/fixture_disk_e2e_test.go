@@ -18,7 +18,7 @@ import (
 // smallDisk mounts a tmpfs of the given size in MiB, and returns its directory.
 func smallDisk(t *testing.T, mib int) string {
 	t.Helper()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dm,mode=0700", mib)); err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ type gateFixture struct {
 	env       []string            // extra environment variables for the gate
 	ready     atomic.Pointer[server.Addresses]
 	transport http.Transport
-	contract  *contract.File
+	contract  *contract.OpenAPISpec
 }
 
 // newGateFixture registers the provider, the shop and Alice, and writes the gate's config file. The argument is the gate's data
@@ -52,7 +52,7 @@ type gateFixture struct {
 func newGateFixture(t *testing.T, data string) *gateFixture {
 	address, accreditation := devNode(t)
 	f := &gateFixture{registry: address, contract: readGateContract(t),
-		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.DialContextFor(new(net.Dialer))},
+		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.NewDialContextFunc(new(net.Dialer))},
 		person:    newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
 
 	f.provider = registry.ID(f.mustRun("org", "create", "--rotation", f.file("vault.pem"), "--sign-key", f.file("sign.pem"),
@@ -279,7 +279,7 @@ func (f *gateFixture) dataFile(name string) string { return filepath.Join(f.file
 
 const gateOpenAPI = "../../../apps/gate/admin/openapi.yaml"
 
-func readGateContract(t *testing.T) *contract.File {
+func readGateContract(t *testing.T) *contract.OpenAPISpec {
 	return contract.Read(t, gateOpenAPI, gateTemplate)
 }
 

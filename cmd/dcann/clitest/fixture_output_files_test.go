@@ -172,7 +172,7 @@ func (f *writerFixture) withFaults(name string, server http.Handler) http.Handle
 			}
 		default:
 			var once faultproxy.Proxy
-			once.Set(faultproxy.Rule{Fault: fault})
+			once.SetRule(faultproxy.Rule{Fault: fault})
 			once.Handler(server).ServeHTTP(to, r)
 		}
 	})

@@ -64,7 +64,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	tr.prepare()
 	time.Sleep(time.Second) // so that any timestamp in the output differs
 
-	f.proxies[row.server].Clear()
+	f.proxies[row.server].ClearRule()
 	shared := filepath.Join(f.vars["dir"], ".new") // the temporary name of durable.WriteFile, which is safe only under a lock
 	f.check(os.WriteFile(shared, nil, 0o600))
 	code, output := f.try(row.line)
@@ -72,7 +72,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 		f.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
 	}
 
-	tr.requests, _ = f.proxies[row.server].Clear()
+	tr.requests, _ = f.proxies[row.server].ClearRule()
 	tr.good = f.readTree()
 	wroteNothing := maps.Equal(tr.start, tr.good)
 	askedNothing := row.server != "" && tr.requests == nil
@@ -131,8 +131,8 @@ func (tr *writerTrial) replaceLeaver() {
 func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	proxy := tr.proxies[tr.row.server]
 	tr.run(fmt.Sprintf("%q at request %d, %s", fault.Name, index, tr.requests[index]), tr.start, func() func() {
-		proxy.Set(faultproxy.Rule{Fault: fault, Skip: index})
-		return func() { _, hit = proxy.Clear() }
+		proxy.SetRule(faultproxy.Rule{Fault: fault, Skip: index})
+		return func() { _, hit = proxy.ClearRule() }
 	})
 	return hit
 }

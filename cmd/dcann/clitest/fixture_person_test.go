@@ -42,7 +42,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 func stoppableDevNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string, stop func()) {
 	t.Helper()
 	data := t.TempDir()
-	config := node.Config{Data: data, HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20}
+	config := node.Config{Data: data, HTTP: "127.0.0.1:0", Admin: node.AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 	config.Clock = steadyClocks{}
 	for _, c := range change {
 		c(&config)

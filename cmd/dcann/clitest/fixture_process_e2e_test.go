@@ -57,7 +57,7 @@ func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, fl
 	p.Process = proc.Start(t, cmd)
 
 	var r server.Addresses
-	if err := p.Await(t.Context(), func() error { return readJSON(ready, &r) }); err != nil {
+	if err := p.AwaitCondition(t.Context(), func() error { return readJSON(ready, &r) }); err != nil {
 		t.Fatal(err)
 	}
 	var err error

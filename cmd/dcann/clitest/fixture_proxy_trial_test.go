@@ -132,10 +132,10 @@ func (f *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) out
 		return (only == nil || *only == site) && (got.rule.Match == nil || got.rule.Match(r))
 	}
 
-	f.proxy.Set(rule)
+	f.proxy.SetRule(rule)
 	a.user.stdoutCopy = a.browser
 	got.code, got.stdout, got.stderr = a.user.run(ctx, a.args...)
-	_, got.hit = f.proxy.Clear()
+	_, got.hit = f.proxy.ClearRule()
 	return got
 }
 

@@ -137,7 +137,7 @@ func (execute executor) eventually(ts *testscript.TestScript, neg bool, args []s
 	requireUsage(ts, neg, len(args) >= 1, "eventually PROGRAM …")
 	var code int
 	var show func()
-	err := testkit.Poll(context.Background(), waitTimeout, testkit.Condition("exit code 0", func() bool {
+	err := testkit.Poll(context.Background(), waitTimeout, testkit.ErrorUnless("exit code 0", func() bool {
 		if code, show = execute(ts, args); code != 0 {
 			time.Sleep(200 * time.Millisecond) // poll less often, because running a command is expensive
 		}
@@ -234,7 +234,7 @@ func scriptCertificate(ts *testscript.TestScript, neg bool, args []string) {
 func scriptAddresses(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) > 0, "addresses VAR …")
 	for _, name := range args {
-		ts.Setenv(name, scriptAddress(ts, testkit.LoopbackHost()))
+		ts.Setenv(name, scriptAddress(ts, testkit.RandomLoopbackIP()))
 	}
 }
 

@@ -125,7 +125,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	p := proc.Start(t, cmd)
 	await := func(try func() error) {
 		t.Helper()
-		if err := p.Await(t.Context(), try); err != nil {
+		if err := p.AwaitCondition(t.Context(), try); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -140,17 +140,17 @@ func (s serverCase) checkProcess(t *testing.T) {
 	await(func() error { return s.probe(ready, 1) })
 
 	// With an expired certificate (serial number 3), the server stays ready and warns.
-	pemtest.WriteCertificateUntil(t, s.file("cert.pem"), s.file("key.pem"), 3, time.Now().Add(-time.Minute))
+	pemtest.WriteCertificateExpiringAt(t, s.file("cert.pem"), s.file("key.pem"), 3, time.Now().Add(-time.Minute))
 	const expired = "this server's HTTPS certificate expired on "
 	await(func() error {
 		return checkResponse(cmp.Or(ready.Monitor, ready.HTTP)+"/readyz", `(?s)^200 ok.*`+expired, 3)
 	})
-	await(testkit.Condition("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
+	await(testkit.ErrorUnless("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
 
 	// The server survives SIGHUP, and serves a renewed certificate (serial number 2).
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
 	p.Signal(syscall.SIGHUP) // if the signal kills the server, the next check fails
-	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
+	await(testkit.ErrorUnless("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
 	if s.organisation != "" { // a damaged cache fails every look-up

@@ -155,6 +155,6 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 // injectFault applies a fault of package faultproxy to the first request that matches. A nil match means any request.
 func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
 	p := new(faultproxy.Proxy)
-	p.Set(faultproxy.Rule{Fault: faultproxy.FaultByName(fault), Match: match})
+	p.SetRule(faultproxy.Rule{Fault: faultproxy.FaultByName(fault), Match: match})
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) { p.Handler(backend).ServeHTTP(w, r) })
 }

@@ -44,7 +44,7 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 }
 
 // A grant that was transferred from an export can be revoked while the old vault is down, and cannot be transferred again.
-func TestRevokeAfterMoveFromCopy(t *testing.T) {
+func TestRevocationAfterMoveFromExport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
@@ -175,7 +175,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 }
 
 // Even with --abandon, "passport close" must delete nothing while a reachable vault fails to list or send a file.
-func TestClosingPassportDeletesNothingWhileVaultFails(t *testing.T) {
+func TestPassportCloseDeletesNothingIfExportFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.interruptMoveWhileCopying(d.newVault)
@@ -282,7 +282,7 @@ func TestRecoveryFromWipedVault(t *testing.T) {
 	})
 }
 
-func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
+func TestMoveFromInvalidExportIsRejected(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.upload("purchases/other", "other")

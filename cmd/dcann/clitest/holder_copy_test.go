@@ -16,7 +16,7 @@ import (
 // get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // "strand move --from-copy" takes the files from an export, and transfers only the grants that --grant names.
-func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
+func TestMoveFromExportWhileOldVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -72,7 +72,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 }
 
 // "passport close" must save every file in an export before it deletes the holder's folders at all vaults.
-func TestClosingPassportExportsAndDeletesAllFolders(t *testing.T) {
+func TestPassportCloseExportsFilesBeforeDeletion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.expectShopReads(d.grant, "shoes")
@@ -125,7 +125,7 @@ func TestClosingPassportExportsAndDeletesAllFolders(t *testing.T) {
 
 // A gate does not delete folders while its upstream fails the gate's safety test. With --abandon, the holder must still be able
 // to close the passport.
-func TestClosingPassportCanAbandonUndeletableFolder(t *testing.T) {
+func TestAbandonFlagClosesPassportDespiteUndeletableFolder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useUpstream(d.newVault, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {

@@ -81,7 +81,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 	})
 }
 
-func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
+func TestPrivateVaultAddressRequiresAllowPrivateFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p := newPerson(t, d.address)

@@ -94,7 +94,7 @@ func TestMoveEnforcesQuotaAndKeepsModificationTimes(t *testing.T) {
 	})
 }
 
-func TestMoveVerifiesCopiesBeforeSwitchingVaultAndDeleting(t *testing.T) {
+func TestMoveVerifiesCopiesBeforeDeletingOriginals(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -115,7 +115,7 @@ func TestMoveVerifiesCopiesBeforeSwitchingVaultAndDeleting(t *testing.T) {
 	})
 }
 
-func TestCancellingUndoneMoveMergesFilesFromNewVault(t *testing.T) {
+func TestFilesAreMergedWhenUndoneMoveIsCancelled(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.mustRun(d.moveArgs()...)
@@ -299,7 +299,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 	})
 }
 
-func TestEffectOfStrandMoveEditAndRemovalOnGrants(t *testing.T) {
+func TestGrantsAfterStrandChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

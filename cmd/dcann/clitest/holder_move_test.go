@@ -43,7 +43,7 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 }
 
 // A gate in front of a WebDAV server keeps no deleted files, so each command that deletes there must say so.
-func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
+func TestDeletionPrintsWarningIfVaultHasNoTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")

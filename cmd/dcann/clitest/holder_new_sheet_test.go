@@ -94,7 +94,7 @@ func TestNewSheetInvalidatesOldSheetAndOtherDevices(t *testing.T) {
 	})
 }
 
-func TestNewSheetRefusesWrongFilesAndFlags(t *testing.T) {
+func TestSheetReplacementRejectsInvalidArguments(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "key")
@@ -216,7 +216,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 	return true
 }
 
-func TestReplacingSheetOverQuotaAdvisesKeepingBoth(t *testing.T) {
+func TestSheetReplacementWhenQuotaIsExhausted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)

@@ -71,7 +71,7 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	p.t.Helper()
 	p.interceptPosts(dropResponse)
 	code, _, stderr := p.run(p.t.Context(), args...)
-	if code != program.ExitUnavailable || lastLine(stderr) != cli.CommandLine(args) {
+	if code != program.ExitUnavailable || lastLine(stderr) != cli.FormatCommandLine(args) {
 		p.t.Fatalf("dcann %v: exit code %d, %s: expected 3, and at the end what to type", args, code, stderr)
 	}
 
@@ -238,7 +238,7 @@ func testInterruptedWrite(t *testing.T, p *person) {
 
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	code, _, stderr := p.run(ctx, create...)
-	if code != program.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
+	if code != program.ExitUnavailable || lastLine(stderr) != cli.FormatCommandLine(create) {
 		t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, stderr, program.ExitUnavailable)
 	}
 
@@ -313,7 +313,7 @@ func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	p.interceptPosts(nil)
 
 	code, _, stderr := p.run(t.Context(), "passport", "deactivate", "--yes", "--key", p.file("a"), id)
-	if code != program.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
+	if code != program.ExitUsage || lastLine(stderr) != cli.FormatCommandLine(first) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
 

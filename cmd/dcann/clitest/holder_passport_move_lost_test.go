@@ -164,7 +164,7 @@ func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
 	})
 }
 
-func TestPassportResolvesAfterLostReturnIsRepaired(t *testing.T) {
+func TestPassportResolvesAfterLostMoveBackIsRepaired(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -186,7 +186,7 @@ func TestPassportResolvesAfterLostReturnIsRepaired(t *testing.T) {
 	})
 }
 
-func TestWeakerKeyCanRepairLostReturnOfPassport(t *testing.T) {
+func TestWeakerKeyCanRepairMoveLostInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -204,7 +204,7 @@ func TestWeakerKeyCanRepairLostReturnOfPassport(t *testing.T) {
 
 // A restore of xa loses the passport's move back to xa, and so revives a removed key. A thief uses that key to move the passport
 // to xc, which was never restored. A resolver that saw the lost history must still reject the record.
-func TestResolverRejectsMoveSignedByRevivedKey(t *testing.T) {
+func TestResolverRejectsMoveSignedByRemovedKeyAfterRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")

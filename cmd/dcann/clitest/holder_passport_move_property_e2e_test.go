@@ -18,7 +18,7 @@ func TestMovesSurviveRestoresInManyRuns(t *testing.T) {
 // This test needs the real clock. In virtual time, a restored leader's first two entries fall into the same millisecond, so the
 // new log gets a random timeline number in the future. Resolvers would then skip the check under test, which compares the
 // timeline number with the time of the passport's closing.
-func TestPassportMoveSurvivesRestoreToMidTransfer(t *testing.T) {
+func TestPassportMoveAfterRestoreOfMidTransferBackup(t *testing.T) {
 	t.Parallel()
 	j := newJourney(t)
 	j.backUpDuringTransfer("xb")

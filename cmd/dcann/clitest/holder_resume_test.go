@@ -24,7 +24,7 @@ func withWeakETag(h http.Header) {
 }
 
 // A download that breaks off must continue where it stopped, if the wallet can tell that the file is unchanged.
-func TestDownloadsResume(t *testing.T) {
+func TestInterruptedDownloadIsResumed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

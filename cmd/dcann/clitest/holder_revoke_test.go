@@ -85,7 +85,7 @@ func TestWalletRequiresReceiptToTreatGrantAsEnded(t *testing.T) {
 
 // A gate that starts before its disk is mounted seems to have no customers, but its grants come back at the next start. A
 // revocation in the meantime must fail, and be completed later.
-func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
+func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

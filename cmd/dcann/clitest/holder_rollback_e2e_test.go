@@ -91,7 +91,7 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 }
 
 // If a file was edited directly at the upstream, the extra archive holds only that file's old version.
-func TestExportArchivesOnlyFilesReplacedAtUpstream(t *testing.T) {
+func TestExtraExportArchiveContainsOnlyOverwrittenFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.useWebDAVUpstream(d.newVault)
@@ -116,7 +116,7 @@ func TestExportArchivesOnlyFilesReplacedAtUpstream(t *testing.T) {
 }
 
 // An upload during "passport close" must either be refused, or be in the final export.
-func TestClosingPassportLosesNoConcurrentUpload(t *testing.T) {
+func TestUploadDuringPassportCloseIsNotLost(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		closeArgs := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}

@@ -22,7 +22,7 @@ import (
 // expectGrants takes the statuses of all grants, in alphabetical order.
 
 // Approving or revoking one grant must remind the holder of the company's other grants.
-func TestApproveAndRevokeShowOtherGrantsOfCompany(t *testing.T) {
+func TestHolderIsShownOtherGrantsToSameCompany(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

@@ -207,7 +207,7 @@ func TestEverySourceFileWithUndoLogicIsTested(t *testing.T) {
 	}
 }
 
-func TestRotationPromptsOnlyIfDeviceMayBeLost(t *testing.T) {
+func TestKeyRotationAsksConfirmationIfDeviceMayBeLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "next", "last", "grant", "auth")

@@ -64,7 +64,7 @@ func TestDownloadWithTrustFileWorksDuringRegistryOutage(t *testing.T) {
 
 // A gate keeps no trace of an erased customer, so the wallet cannot tell erasure from data loss. Its error must name erasure as a
 // possible cause.
-func TestErasedCustomerIsToldOfPossibleErasure(t *testing.T) {
+func TestErrorForUnknownCustomerMentionsErasure(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -76,7 +76,7 @@ func TestErasedCustomerIsToldOfPossibleErasure(t *testing.T) {
 	})
 }
 
-func TestUsablePrivateStrandIsListedAsPrivate(t *testing.T) {
+func TestStrandListShowsPrivateVisibility(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		alice, _ := d.addHolder(d.addVault("First"))

@@ -315,7 +315,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 }
 
 // Decoys are random digests that hide how many strands a passport has. If the record is full, new strands replace decoys.
-func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
+func TestNewStrandReplacesDecoyIfRecordIsFull(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")

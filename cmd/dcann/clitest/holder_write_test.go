@@ -78,7 +78,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 
 // "strand add" fails if the wallet directory is unusable. If there is no wallet directory, the command succeeds only with --yes,
 // and prints the digest that is needed to remove the strand later.
-func TestStrandAddNeedsYesWithoutWalletDirectory(t *testing.T) {
+func TestStrandAddRequiresYesFlagWithoutWalletDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "vault")

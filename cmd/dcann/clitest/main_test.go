@@ -49,8 +49,8 @@ func prepareTests() {
 	outbound.Dial = inMemory.dial
 	httpservice.Listen = inMemory.listen
 	skipDNSInVirtualTime()
-	settings.SetDefaultLog = func(*slog.Logger) {}
-	nodeconfig.Clock = steadyClocks{}
+	settings.SetDefaultLogger = func(*slog.Logger) {}
+	nodeconfig.ClockOverride = steadyClocks{}
 	http.DefaultTransport = unpooledTransport{}
 	// The first call to signal.Notify creates the runtime's signal channels, which must not belong to a synctest bubble.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)

@@ -11,7 +11,7 @@ import (
 
 // "org accredit" signs only if the applicant's domain lists the applicant's identifier. It signs only the details that the
 // operator was shown.
-func TestAccreditVerifiesDomainAndSignsOnlyReviewedRecord(t *testing.T) {
+func TestAccreditCommandSafetyChecks(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, key := devNode(t)
 		p := newPerson(t, address, "shop.pem")

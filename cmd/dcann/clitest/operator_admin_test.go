@@ -90,7 +90,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 
 // "cluster check" reports a node that is down as "no answer", and not as diverged. Otherwise it would advise the operator to
 // rejoin a node whose data is intact.
-func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
+func TestUnreachableNodeIsNotReportedAsDiverged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// In each case, the field "nodes" is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the
 		// field "prints", and stderr must contain wantText.

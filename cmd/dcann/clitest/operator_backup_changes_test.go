@@ -46,7 +46,7 @@ func TestEveryRetainedBackupRestoresToSameState(t *testing.T) {
 		if !bytes.HasPrefix(n.read(changeFiles[2]), []byte("age-encryption")) {
 			t.Errorf("%s is not encrypted", changeFiles[2])
 		}
-		if last := lastbackup.OpenForChangeFiles(n.data).UnixSeconds(); int64(last) != time.Now().Unix() {
+		if last := lastbackup.OpenChangeFileTimestamp(n.data).UnixSeconds(); int64(last) != time.Now().Unix() {
 			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
 		}
 
@@ -269,7 +269,7 @@ func TestBackupReplacesDeletedChangeFile(t *testing.T) {
 }
 
 // Each gap in the chain of change files triggers an extra full backup, but at most three are taken between two regular backups.
-func TestMissingChangesCauseAtMostThreeExtraBackups(t *testing.T) {
+func TestChangeFileGapsTriggerAtMostThreeFullBackups(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()

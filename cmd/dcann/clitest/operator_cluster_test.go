@@ -126,8 +126,8 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 	}
 }
 
-// TestBackupOfBadResponseLeavesNoFile checks that no file remains if the node's response is truncated or is not an archive.
-func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
+// TestBackupLeavesNoFileIfResponseIsInvalid checks that no file remains if the node's response is truncated or is not an archive.
+func TestBackupLeavesNoFileIfResponseIsInvalid(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		sent, promised int // the body's real length, and its Content-Length

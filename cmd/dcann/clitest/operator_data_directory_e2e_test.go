@@ -22,12 +22,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/reference/servers.md. Each expected
+// TestServersReportUnusableDataDirectory checks each program against the table in docs/reference/servers.md. Each expected
 // outcome is a pattern. It must match either the /readyz response, as "STATUS BODY", or the program's exit, as "exit CODE:
 // OUTPUT".
-func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
+func TestServersReportUnusableDataDirectory(t *testing.T) {
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	f := newServerFixture(t)
 	const (
 		noSpace        = `exit 3: .*(disk.* full|make space)`
@@ -137,7 +137,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 
 func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	f := newServerFixture(t)
 	const command = "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
 		"--admin off --min-free 1MiB"

@@ -103,7 +103,7 @@ func TestHealthShowsRoleVersionAndLag(t *testing.T) {
 }
 
 // cron mails whatever a job prints, so a successful check prints only the server's response.
-func TestHealthOfOneServerIsQuietWithoutTerminal(t *testing.T) {
+func TestHealthCommandIsQuietWithoutTerminal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		result := newPerson(t, address).resultOf("health %s", address).expect(program.ExitOK, "ok")

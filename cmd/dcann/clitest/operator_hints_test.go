@@ -14,7 +14,7 @@ func TestNewClusterKeepsDeadVotersByDefault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		p.runLine("cluster init --dir ./B --country xa %s", nodeFlagsFor("--node", "12345"))
-		c, err := nodeconfig.ReadConfig(p.file("B/n1/node.yaml"))
+		c, err := nodeconfig.ReadConfigFromFileOnly(p.file("B/n1/node.yaml"))
 		if err != nil || c.RemoveDeadAfter > 0 {
 			t.Errorf("remove-dead-after is %v, %v: expected never", c.RemoveDeadAfter, err)
 		}
@@ -23,7 +23,7 @@ func TestNewClusterKeepsDeadVotersByDefault(t *testing.T) {
 		settings := rogue.Must(os.ReadFile(p.file("B/n1/node.yaml")))
 		p.writeFile("B/n1/node.yaml", string(settings)+"remove-dead-after: 1h\n")
 		p.resultOf("cluster init --dir ./B %s", nodeFlagsFor("--add", "6")).expect(program.ExitOK)
-		if c, err := nodeconfig.ReadConfig(p.file("B/n6/node.yaml")); err != nil || c.RemoveDeadAfter != time.Hour {
+		if c, err := nodeconfig.ReadConfigFromFileOnly(p.file("B/n6/node.yaml")); err != nil || c.RemoveDeadAfter != time.Hour {
 			t.Errorf("the added node has remove-dead-after %v, %v: expected the voter's hour", c.RemoveDeadAfter, err)
 		}
 	})
@@ -39,6 +39,6 @@ func TestClusterRenewPrintsWrittenFilesAsJSON(t *testing.T) {
 	})
 }
 
-func TestOrgStatusSuggestsOrgShowIfFlagIsMissing(t *testing.T) {
+func TestOrgStatusUsageErrorSuggestsOrgShow(t *testing.T) {
 	expectOutput(t, nil, "org status DID", program.ExitUsage, "dcann org show DID")
 }

@@ -34,7 +34,7 @@ func TestNextPolicyWarnsIfKeyIsRestrictedOrPromoted(t *testing.T) {
 
 // Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes them, as the
 // given flags imply.
-func TestNextPolicyDropsOrPromotesOnlyGivenKeys(t *testing.T) {
+func TestPolicyNextSuggestionsAfterRefusal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)
 		p := newPerson(t, "http://"+address, "main", "spare", "daily", "second")

@@ -35,7 +35,7 @@ func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
 	}
 }
 
-func TestRestoreChoosesBackupAndChanges(t *testing.T) {
+func TestBackupFileSelectionForRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -63,7 +63,7 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 
 // A stale backup's file name has no Raft index, and its timestamp says nothing about the age of its data. The restore must use
 // such a backup only if it has newer data than the other backups.
-func TestRestoreUsesStaleBackupOnlyIfItsDataIsNewer(t *testing.T) {
+func TestRestoreRanksStaleBackupByItsContents(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		var paths []string

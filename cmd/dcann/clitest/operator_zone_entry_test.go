@@ -159,7 +159,7 @@ func TestZoneProposalAfterRestoreWarnsOfWithdrawnKey(t *testing.T) {
 	})
 }
 
-func TestSuccessorOperatorInheritsNoKeysOrCosignerInZone(t *testing.T) {
+func TestSuccessorOperatorDoesNotInheritZoneKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		witness := b.runLine("witness key --key ./phone --name witness.xa.example") + "@http://127.0.0.1:1"

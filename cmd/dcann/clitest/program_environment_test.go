@@ -10,7 +10,7 @@ import (
 )
 
 // A DCANN_ variable that matches no setting causes a warning, since it is probably a typo. The test misspells URL as ULR.
-func TestMistypedEnvironmentVariableWarns(t *testing.T) {
+func TestMistypedEnvironmentVariableCausesWarning(t *testing.T) {
 	for name, warns := range map[string]bool{"DCANN_WALLET_URL": false, "DCANN_ZONE_ROOT": false, "DCANN_WALLET_ULR": true} {
 		var output strings.Builder
 		s := new(program.Session)

@@ -31,7 +31,7 @@ import (
 // This test fills every field, and passes the result through a real node, resolver and client. Each failure names the functions
 // that may have missed the field. If validation rejects the value generated for a new field, add two valid values to fieldValues
 // below.
-func TestCopyingAndComparingOmitNoRecordField(t *testing.T) {
+func TestEveryRecordFieldSurvivesRoundTrip(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newFieldTest(t)
 

@@ -17,7 +17,7 @@ import (
 func workingCommands() map[string]*cobra.Command {
 	found := map[string]*cobra.Command{}
 	for _, c := range documentedCommands()[1:] {
-		if reflect.ValueOf(c.RunE).Pointer() != reflect.ValueOf(cli.RunGroup).Pointer() {
+		if reflect.ValueOf(c.RunE).Pointer() != reflect.ValueOf(cli.RunGroupCommand).Pointer() {
 			found[strings.TrimPrefix(c.CommandPath(), "dcann ")] = c
 		}
 	}
@@ -66,7 +66,7 @@ func TestUnusedOrRepeatedFlagIsRejected(t *testing.T) {
 
 // The packaged systemd units pass these flags before $OPTIONS, which may repeat them, so the commands must accept each flag
 // twice.
-func TestOptionsVariableOverridesSystemdUnitFlags(t *testing.T) {
+func TestFlagsSetBySystemdUnitsCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	backup := []string{"config", "default-dir", "keep", "retry"}
 	testRestore := []string{"config", "identity", "rehearse", "unattended", "metrics-file"}
@@ -92,7 +92,7 @@ func TestOptionsVariableOverridesSystemdUnitFlags(t *testing.T) {
 
 // A backup's systemd service passes two variables: $OPTIONS, and then one with the options for a single server. Both may set the
 // same flag.
-func TestBackupServiceAcceptsEveryFlagTwice(t *testing.T) {
+func TestBackupCommandAllowsRepeatedFlags(t *testing.T) {
 	t.Parallel()
 	commands := workingCommands()
 	for _, name := range []string{"backup", "gate backup", "connector backup"} {

@@ -114,7 +114,7 @@ func listenSilently(t *testing.T, network, address string) {
 // blamesTrust matches the errors that report a trust file from another registry.
 var blamesTrust = regexp.MustCompile(`trust file|trusted key|foreign\.txt`)
 
-func TestEveryCommandObeysTrustTimeoutAndRetry(t *testing.T) {
+func TestEveryCommandHonoursNetworkFlags(t *testing.T) {
 	for name, c := range guardedCommands() {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

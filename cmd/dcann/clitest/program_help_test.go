@@ -25,7 +25,7 @@ func helpOf(t *testing.T, args ...string) string {
 // A command that belongs to no audience appears in the help's last group. Only the four general commands may end up there.
 func TestEveryCommandBelongsToHelpGroup(t *testing.T) {
 	t.Parallel()
-	groups := help.Groups(documentedCommands()[0])
+	groups := help.CommandGroups(documentedCommands()[0])
 	for _, c := range groups[len(groups)-1].Commands {
 		if !slices.Contains([]string{"completion", "demo", "help", "version"}, c.Name()) {
 			t.Errorf("%s is in no group: add it to cli/help/audiences.go", c.CommandPath())

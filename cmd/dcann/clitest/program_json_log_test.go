@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/jsonlog"
 )
 
-func TestJSONLogHasWarningsAndReasonForExit(t *testing.T) {
+func TestStartupFailureIsLoggedAsJSON(t *testing.T) {
 	for _, command := range []string{"serve --dev --country xz", "resolver --trust trust.txt"} {
 		t.Run(strings.Fields(command)[0], func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

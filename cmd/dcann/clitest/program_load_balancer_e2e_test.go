@@ -27,9 +27,9 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on. Every response from every listener has
+// TestServerBehaviourBehindCachingLoadBalancer checks what caches and load balancers rely on. Every response from every listener has
 // a Cache-Control header. After SIGTERM, a server fails /readyz but keeps serving requests.
-func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
+func TestServerBehaviourBehindCachingLoadBalancer(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
 	paths := pathsToWalk(t, f.alice)
@@ -83,7 +83,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--config", file)...)
 	cmd.Env = []string{}
 	p = proc.Start(t, cmd)
-	err := p.Await(t.Context(), func() error {
+	err := p.AwaitCondition(t.Context(), func() error {
 		if err := readJSON(s.file("ready.json"), &ready); err != nil {
 			return err
 		}
@@ -98,7 +98,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 // expectDraining checks that the server is alive but not ready, and that it closes each connection after one response.
 func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.Addresses) {
 	public := ready.HTTP + s.probePrefix
-	if err := p.Await(t.Context(), func() error { return checkResponse(public+"/readyz", `^503 `, 0) }); err != nil {
+	if err := p.AwaitCondition(t.Context(), func() error { return checkResponse(public+"/readyz", `^503 `, 0) }); err != nil {
 		t.Fatal(err)
 	}
 
@@ -150,7 +150,7 @@ func pathsToWalk(t *testing.T, did string) []string {
 		paths = append(paths, path)
 	}
 
-	files, err := webwallet.Files()
+	files, err := webwallet.StaticFiles()
 	if err != nil {
 		t.Fatal(err)
 	}

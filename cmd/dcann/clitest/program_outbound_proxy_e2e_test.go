@@ -33,7 +33,7 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	t.Helper()
 	const childEnvVar = "ISOLATED_TEST"
 	if os.Getenv(childEnvVar) != t.Name() {
-		testkit.NeedRoot(t)
+		testkit.FailUnlessRoot(t)
 		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 		cmd.Env = []string{childEnvVar + "=" + t.Name(), "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNET | unix.CLONE_NEWNS}
@@ -148,7 +148,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 		if strings.HasPrefix(command, "serve") {
 			proc.Output(t, dcann("cluster found --admin unix:fr.sock --retry 1m"))
 		}
-		err := program.Await(t.Context(), testkit.Condition("a request", func() bool {
+		err := program.AwaitCondition(t.Context(), testkit.ErrorUnless("a request", func() bool {
 			if len(asked) == 0 && strings.Contains(command, listen) {
 				fetchStatusAndBody(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
 			}

@@ -205,7 +205,7 @@ func nginxFrontend(t *testing.T) frontend {
 			fmt.Fprintf(&locations, "location = /fault/%s { internal; %s; }\n", fault.Name, handle)
 		}
 
-		storagetest.NginxProxy(t, address,
+		storagetest.StartNginxProxy(t, address,
 			fmt.Sprintf("server { listen %s; %s location / { proxy_pass %s; } }", address, &locations, between.URL))
 		return address
 	}

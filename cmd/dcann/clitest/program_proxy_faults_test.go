@@ -30,7 +30,7 @@ var withoutActions = map[string]string{
 
 // Every command that can call a gate must be in an action table or in withoutActions. The test recognises such commands by their
 // flags.
-func TestEveryGateCallerIsTestedWithFaultyProxy(t *testing.T) {
+func TestEveryCommandThatCallsGateHasProxyFaultTest(t *testing.T) {
 	t.Parallel()
 	unused := map[string]bool{}
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {

@@ -24,9 +24,9 @@ import (
 
 // These tests run in real time, because they would hang in a synctest bubble.
 
-// In TestAcceptResolveAndWatchCSVList, a provider accepts the strands in a CSV file, and a company resolves and watches the same
+// In TestBulkCommandsWithSameCSVFile, a provider accepts the strands in a CSV file, and a company resolves and watches the same
 // file.
-func TestAcceptResolveAndWatchCSVList(t *testing.T) {
+func TestBulkCommandsWithSameCSVFile(t *testing.T) {
 	t.Parallel()
 	d := &deployment{t: t}
 	d.address, d.accreditation = devNode(t)

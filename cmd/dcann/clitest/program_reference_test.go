@@ -41,7 +41,7 @@ func commandReference() string {
 	var page strings.Builder
 	page.WriteString(strings.ReplaceAll(referenceIntro, "~", "`"))
 	commands := documentedCommands()
-	for _, g := range help.Groups(commands[0]) {
+	for _, g := range help.CommandGroups(commands[0]) {
 		heading, steps, _ := strings.Cut(strings.TrimSuffix(g.Heading, ")"), " (first steps: ")
 		fmt.Fprintf(&page, "\n## %s\n\n", strings.Replace(heading, " Commands", " commands", 1))
 		if steps != "" {
@@ -82,7 +82,7 @@ func referenceSection(c *cobra.Command) string {
 	section := fmt.Sprintf("\n## %s\n\n```text\n%s\n```\n", c.CommandPath(), strings.Join(parts, "\n\n"))
 	if c.HasParent() && c.HasAvailableSubCommands() {
 		section += "\n| command | what it does |\n| --- | --- |\n"
-		for _, below := range help.Groups(c)[0].Commands {
+		for _, below := range help.CommandGroups(c)[0].Commands {
 			section += referenceRow(below)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // The command to retry must be the last line of the error, with nothing after it, so that the user can copy it.
-func TestUnansweredMovePrintsRetryCommandLast(t *testing.T) {
+func TestMoveErrorEndsWithRetryCommand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 
@@ -40,14 +40,14 @@ func TestUnansweredMovePrintsRetryCommandLast(t *testing.T) {
 		p.interceptPosts(dropRequest)
 		args := []string{"passport", "move", "--yes", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", destination.URL, id}
 		code, _, output := p.run(t.Context(), args...)
-		if code != program.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
+		if code != program.ExitUnavailable || lastLine(output) != cli.FormatCommandLine(args) {
 			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, program.ExitUnavailable)
 		}
 	})
 }
 
 // Retrying cannot help if the list is an Excel workbook, so the error must not advise it.
-func TestResolveAdvisesNoRetryForUnreadableList(t *testing.T) {
+func TestUnreadableListErrorDoesNotSuggestRetry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))

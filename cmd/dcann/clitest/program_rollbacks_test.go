@@ -61,7 +61,7 @@ func checkFastBackupClockCausesNoHold(t *testing.T, name string) {
 	}
 }
 
-func TestBackupJobWithFastClockIsNotMistakenForRollback(t *testing.T) {
+func TestBackupClockSkewIsNotMistakenForRollback(t *testing.T) {
 	t.Parallel()
 	for name := range backupWords {
 		t.Run(name, func(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
-// TestAllServersHandleSettingsProbesAndSignalsAlike checks the behaviour that docs/reference/configuration.md promises for all
+// TestBehaviourCommonToAllServers checks the behaviour that docs/reference/configuration.md promises for all
 // servers.
-func TestAllServersHandleSettingsProbesAndSignalsAlike(t *testing.T) {
+func TestBehaviourCommonToAllServers(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
 	for _, s := range serverCases(t, f) {

@@ -28,7 +28,7 @@ func TestDuplicateSIGTERMStillShutsDownGracefully(t *testing.T) {
 	}
 }
 
-func TestLaterSIGTERMAbortsGracefulShutdown(t *testing.T) {
+func TestDelayedSecondSIGTERMAbortsGracefulShutdown(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "1m")
 	testkit.RetryUntilOK(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })

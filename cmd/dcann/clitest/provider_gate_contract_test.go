@@ -113,7 +113,7 @@ func TestEveryGateErrorReasonIsInOpenAPI(t *testing.T) {
 		}
 	}
 
-	schema, _ := readGateContract(t).Resolve("#/components/schemas/Reason/then")
+	schema, _ := readGateContract(t).ResolveJSONPointer("#/components/schemas/Reason/then")
 	for _, group := range schema["oneOf"].([]any) {
 		for _, reason := range group.(map[string]any)["enum"].([]any) {
 			got[reason.(string)] = group.(map[string]any)["title"].(string)

@@ -32,7 +32,7 @@ import (
 // TestGateMigratesToPostgres follows the steps of docs/apps/gate-recovery.md.
 func TestGateMigratesToPostgres(t *testing.T) {
 	t.Parallel()
-	store := storagetest.Postgres(t)(t)
+	store := storagetest.StartPostgres(t)(t)
 	f := newGateFixture(t, "") // with the default data directory
 	f.start()
 	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
@@ -219,21 +219,21 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 // "gate customer erase" lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because
 // the erasure may still find and delete orphans.
-func TestErasingAsksForConfirmationIfOrphansAreUnknown(t *testing.T) {
+func TestCustomerErasureNeedsConfirmationIfOrphanListingFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"
 		proxy := f.proxies["operator"]
 
-		proxy.Clear()
+		proxy.ClearRule()
 		f.mustRun(erase) // with nothing to delete, it does not prompt
-		requests, _ := proxy.Clear()
+		requests, _ := proxy.ClearRule()
 		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
 
 		// Repeat the command, but truncate the response that lists the orphans.
-		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
+		proxy.SetRule(faultproxy.Rule{Fault: shortened, Skip: listing})
 		code, output := f.try(erase)
-		sent, _ := proxy.Clear()
+		sent, _ := proxy.ClearRule()
 		if code != program.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
 			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, output)
 		}

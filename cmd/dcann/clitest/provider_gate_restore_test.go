@@ -222,7 +222,7 @@ func TestGateRestoreCanSkipAbandonedTimeline(t *testing.T) {
 	})
 }
 
-func TestGateRestoreKeepsRevocationLostInDiskRollback(t *testing.T) {
+func TestGateRestoreRecoversRevocationAfterDiskRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()

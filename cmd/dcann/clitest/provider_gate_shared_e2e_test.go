@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestGateMovesToSharedStores restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
+// TestGateMigrationToPostgresAndS3 restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
 // them. It is not parallel, because the secrets are in the environment.
-func TestGateMovesToSharedStores(t *testing.T) {
+func TestGateMigrationToPostgresAndS3(t *testing.T) {
 	endpoint := storagetest.StartS3(t)
-	database := storagetest.Postgres(t)(t)
+	database := storagetest.StartPostgres(t)(t)
 	t.Setenv("PGPASSWORD", storagetest.Password)
 	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
 		"--bucket-endpoint", endpoint}

@@ -174,7 +174,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 
 // If the journal was moved without updating the revocations setting, or its disk is not mounted, the gate must not create an
 // empty one.
-func TestGateWithLostJournalRequiresAcceptLoss(t *testing.T) {
+func TestGateWithLostJournalRequiresAcceptLossFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -193,7 +193,7 @@ func TestGateWithLostJournalRequiresAcceptLoss(t *testing.T) {
 }
 
 // A gate whose database has vanished must not start empty, unless the provider confirms the loss with --accept-loss.
-func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
+func TestGateWithLostStoreRequiresAcceptLossFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		alice := string(f.alice)

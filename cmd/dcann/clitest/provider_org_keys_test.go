@@ -10,7 +10,7 @@ import (
 
 // A strand resolves to its URL only while the provider's acceptance is valid. The acceptance is signed with old.pem, whose key ID
 // is sign-1. It stays valid when that key is replaced, and when it is later removed. Only declaring the key stolen voids it.
-func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
+func TestAcceptanceIsValidUntilKeyIsDeclaredStolen(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
@@ -35,7 +35,7 @@ func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 }
 
 // The advice to accept strands again must also appear when the update is only prepared for offline signing.
-func TestDeclaringKeyStolenOfflineAdvisesReacceptingStrands(t *testing.T) {
+func TestOfflineStolenKeyUpdateSuggestsAcceptingStrandsAgain(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		code, _, output := p.run(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)

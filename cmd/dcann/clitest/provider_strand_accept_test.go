@@ -152,7 +152,7 @@ func TestBulkAcceptSkipsUnchangedRows(t *testing.T) {
 	})
 }
 
-func TestBulkAcceptRejectsOnlyRowOverQuota(t *testing.T) {
+func TestBulkAcceptContinuesAfterRowExceedsQuota(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		v := newGatelessVault(t)
 		repeated := v.customer("granted", "s/1")

@@ -169,7 +169,7 @@ func TestMemTableResizeRecoversFromDiskError(t *testing.T) {
 
 			failing.Store(false)
 			time.Sleep(time.Minute)
-			must(s.RecheckProgress())
+			must(s.LeafCheckProgress())
 			addSubject(t, s)
 			addSubject(t, s)
 			if got := memTableBytes(s); got != maxMemTableBytes {

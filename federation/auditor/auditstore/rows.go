@@ -5,7 +5,7 @@ package auditstore
 //	key                          value
 //	b ‖ name of a bucket         hash of the bucket (see merkle.SaveBucketFunc)
 //	h                            the head: version 1 ‖ fixedHead ‖ commitments of the policies, 32 bytes each
-//	r                            RecheckProgress
+//	r                            LeafCheckProgress
 //	s ‖ subject 32               opening 41 ‖ audit.SubjectState 14
 //	t ‖ level 1 ‖ index 8        hashes of a tile of the log, from level 1 on
 //

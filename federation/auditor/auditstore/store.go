@@ -116,14 +116,14 @@ func (s *Store) Tile(t merkle.Tile) ([]byte, error) {
 	return hashes, err
 }
 
-// RecheckProgress is the position of the background pass that verifies the auditor's leaves file.
-type RecheckProgress struct {
+// LeafCheckProgress is the position of the background pass that verifies the auditor's leaves file.
+type LeafCheckProgress struct {
 	NextTile int64
 	Finished int64 // Unix time at which the last pass ended
 }
 
-// RecheckProgress returns the value last stored by SetRecheckProgress, or the zero value.
-func (s *Store) RecheckProgress() (r RecheckProgress, _ error) {
+// LeafCheckProgress returns the value last stored by SetLeafCheckProgress, or the zero value.
+func (s *Store) LeafCheckProgress() (r LeafCheckProgress, _ error) {
 	value, err := s.db.get(recheckKey)
 	if err != nil || value == nil {
 		return r, err
@@ -134,8 +134,8 @@ func (s *Store) RecheckProgress() (r RecheckProgress, _ error) {
 	return r, nil
 }
 
-// SetRecheckProgress stores r. It becomes durable with the next flush.
-func (s *Store) SetRecheckProgress(r RecheckProgress) error {
+// SetLeafCheckProgress stores r. It becomes durable with the next flush.
+func (s *Store) SetLeafCheckProgress(r LeafCheckProgress) error {
 	if err := s.db.open(); err != nil {
 		return err
 	}
@@ -190,8 +190,8 @@ func (s *Store) CopyTo(dir string) error {
 	return pebbledisk.WrapFileError(s.db.db.Checkpoint(dir))
 }
 
-// Discard deletes the state. Open then creates an empty one.
-func (s *Store) Discard() error {
+// DeleteState deletes the state. Open then creates an empty one.
+func (s *Store) DeleteState() error {
 	// It is safe to close the database only if no write is waiting for disk space.
 	if err := s.db.flush(); err != nil && !errors.Is(err, ErrDamaged) {
 		return err

@@ -71,7 +71,7 @@ func (u *Update) Root() (merkle.Hash, error) {
 	}
 
 	for _, c := range changes {
-		copy(u.rows.row(c.Key).inMap[:], merkle.Row(nil).With(0, c.Opening))
+		copy(u.rows.row(c.Key).inMap[:], merkle.Row(nil).WithOpening(0, c.Opening))
 	}
 	u.top = top
 	u.edited = u.edited[:0]

@@ -13,8 +13,8 @@ import (
 	"io"
 )
 
-// KindEnd is the kind of the last frame.
-const KindEnd = 'E'
+// EndFrameKind is the kind of the last frame.
+const EndFrameKind = 'E'
 
 const (
 	buffer  = 256 << 10
@@ -54,7 +54,7 @@ func head(kind byte, key string, value []byte) []byte {
 
 // End writes the last frame and flushes the output. It returns the first error of any write.
 func (f *Writer) End() error {
-	f.WriteFrame(KindEnd, "", f.sum.Sum(nil))
+	f.WriteFrame(EndFrameKind, "", f.sum.Sum(nil))
 	if f.Err != nil {
 		return f.Err
 	}
@@ -103,7 +103,7 @@ func (r *Reader) Next() (err error) {
 
 	r.Key = string(parts[0])
 	r.Value = parts[1]
-	if r.Kind == KindEnd && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
+	if r.Kind == EndFrameKind && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
 		return ErrDamaged
 	}
 	r.sum.Write(head(r.Kind, r.Key, r.Value))

@@ -22,13 +22,13 @@ const (
 	Help   = "When the last good backup of this server was finished; 0 if there was none."
 )
 
-// The name and the help text of the gauge for a registry's last change file (OpenForChangeFiles).
+// The name and the help text of the gauge for a registry's last change file (OpenChangeFileTimestamp).
 const (
 	ChangesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
 	ChangesHelp   = "When this node's changes were last backed up; 0 if they never were."
 )
 
-// The name and the help text of the gauge for the last backup of a gate's revocation journal (OpenForJournal).
+// The name and the help text of the gauge for the last backup of a gate's revocation journal (OpenJournalTimestamp).
 const (
 	JournalMetric = "dcann_backup_journal_last_success_timestamp_seconds"
 	JournalHelp   = "When this gate's journal was last backed up; 0 if it never was."
@@ -46,11 +46,13 @@ type Timestamp struct {
 // Open reads the record in a data directory. A missing or damaged file is treated as "no backup", which raises an alert.
 func Open(data string) *Timestamp { return open(filepath.Join(data, "last-backup")) }
 
-// OpenForChangeFiles is like Open, but reads the time of a registry's last change file.
-func OpenForChangeFiles(data string) *Timestamp { return open(filepath.Join(data, "last-changes")) }
+// OpenChangeFileTimestamp is like Open, but reads the time of a registry's last change file.
+func OpenChangeFileTimestamp(data string) *Timestamp {
+	return open(filepath.Join(data, "last-changes"))
+}
 
-// OpenForJournal is like Open, but reads the time at which a gate's revocation journal was last backed up.
-func OpenForJournal(data string) *Timestamp { return open(filepath.Join(data, "last-journal")) }
+// OpenJournalTimestamp is like Open, but reads the time at which a gate's revocation journal was last backed up.
+func OpenJournalTimestamp(data string) *Timestamp { return open(filepath.Join(data, "last-journal")) }
 
 func open(path string) *Timestamp {
 	r := &Timestamp{path: path}

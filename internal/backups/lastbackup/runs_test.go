@@ -53,7 +53,7 @@ func TestRunHistoryIncludesBackupsOfEarlierRelease(t *testing.T) {
 		if !inherited {
 			OpenUptimeHistory(data).Update("timeline", 1) // the current release does this before each backup
 		}
-		if err := OpenForJournal(data).Set(made); err != nil {
+		if err := OpenJournalTimestamp(data).Set(made); err != nil {
 			t.Fatal(err)
 		}
 

@@ -21,8 +21,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// File is a parsed OpenAPI file against which a test validates responses. It is safe for concurrent use.
-type File struct {
+// OpenAPISpec is a parsed OpenAPI file against which a test validates responses. It is safe for concurrent use.
+type OpenAPISpec struct {
 	t        testing.TB
 	path     string
 	file     any
@@ -34,8 +34,8 @@ type File struct {
 }
 
 // Read reads an OpenAPI file. The template function maps a request's path to the matching path template in the file.
-func Read(t testing.TB, path string, template func(path string) string) *File {
-	c := &File{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
+func Read(t testing.TB, path string, template func(path string) string) *OpenAPISpec {
+	c := &OpenAPISpec{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)
 	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
 	ForbidUnknownProperties(c.file)
@@ -64,14 +64,14 @@ func ForbidUnknownProperties(v any) {
 	}
 }
 
-// Resolve follows a JSON pointer and any $ref at its end. It returns the object, or nil, and the resolved pointer.
-func (c *File) Resolve(pointer string) (map[string]any, string) {
+// ResolveJSONPointer follows a JSON pointer and any $ref at its end. It returns the object, or nil, and the resolved pointer.
+func (c *OpenAPISpec) ResolveJSONPointer(pointer string) (map[string]any, string) {
 	m, _ := c.file.(map[string]any)
 	for _, name := range strings.Split(pointer, "/")[1:] {
 		m, _ = m[strings.ReplaceAll(name, "~1", "/")].(map[string]any)
 	}
 	if ref, ok := m["$ref"].(string); ok {
-		return c.Resolve(ref)
+		return c.ResolveJSONPointer(ref)
 	}
 	return m, pointer
 }
@@ -79,11 +79,11 @@ func (c *File) Resolve(pointer string) (map[string]any, string) {
 func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1") }
 
 // Check fails the test if a response does not match the file. The response body can still be read afterwards.
-func (c *File) Check(r *http.Request, answer *http.Response) {
+func (c *OpenAPISpec) Check(r *http.Request, answer *http.Response) {
 	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
-	response, pointer := c.Resolve(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
+	response, pointer := c.ResolveJSONPointer(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
 	if response == nil && answer.StatusCode >= 400 {
-		response, pointer = c.Resolve(operation + "/responses/default")
+		response, pointer = c.ResolveJSONPointer(operation + "/responses/default")
 	}
 
 	err := errors.New("the file has no such answer")
@@ -99,8 +99,8 @@ func (c *File) Check(r *http.Request, answer *http.Response) {
 	c.seen[operation+"/responses/"+strconv.Itoa(answer.StatusCode)] = true
 }
 
-func (c *File) checkHeaders(response string, got http.Header) (err error) {
-	headers, _ := c.Resolve(response + "/headers")
+func (c *OpenAPISpec) checkHeaders(response string, got http.Header) (err error) {
+	headers, _ := c.ResolveJSONPointer(response + "/headers")
 	for name, h := range headers {
 		if got.Get(name) != "" || h.(map[string]any)["required"] == true {
 			err = errors.Join(err, c.validate(response+"/headers/"+name+"/schema", got.Get(name)))
@@ -109,8 +109,8 @@ func (c *File) checkHeaders(response string, got http.Header) (err error) {
 	return err
 }
 
-func (c *File) checkBody(response string, answer *http.Response) (err error) {
-	content, _ := c.Resolve(response + "/content")
+func (c *OpenAPISpec) checkBody(response string, answer *http.Response) (err error) {
+	content, _ := c.ResolveJSONPointer(response + "/content")
 	mediaType, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type"))
 	switch {
 	case content["*/*"] != nil, content == nil && answer.ContentLength <= 0:
@@ -138,7 +138,7 @@ func (c *File) checkBody(response string, answer *http.Response) (err error) {
 	return err
 }
 
-func (c *File) validate(schema string, v any) error {
+func (c *OpenAPISpec) validate(schema string, v any) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	compiled, err := c.compiler.Compile("urn:openapi" + schema)
@@ -149,15 +149,15 @@ func (c *File) validate(schema string, v any) error {
 }
 
 // CheckAllResponsesTested fails the test for each non-error response in the file that was never passed to Check.
-func (c *File) CheckAllResponsesTested() {
+func (c *OpenAPISpec) CheckAllResponsesTested() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	paths, _ := c.Resolve("#/paths")
+	paths, _ := c.ResolveJSONPointer("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) { // "parameters" has no responses
 			pointer := "#/paths" + member(path) + member(method) + "/responses"
-			responses, _ := c.Resolve(pointer)
+			responses, _ := c.ResolveJSONPointer(pointer)
 			for _, status := range slices.Sorted(maps.Keys(responses)) {
 				if status < "400" && !c.seen[pointer+"/"+status] {
 					c.t.Errorf("%s %s never answered %s", method, path, status)

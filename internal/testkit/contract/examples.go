@@ -13,21 +13,21 @@ type Body struct {
 	Examples  map[string]any // example values, by name
 }
 
-// Bodies returns the request and response bodies of the operations that the include function accepts. That function receives the
+// RequestAndResponseBodies returns the request and response bodies of the operations that the include function accepts. That function receives the
 // OpenAPI operation object.
-func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
+func (c *OpenAPISpec) RequestAndResponseBodies(include func(operation map[string]any) bool) []Body {
 	bodies := map[string]Body{}
-	paths, _ := c.Resolve("#/paths")
+	paths, _ := c.ResolveJSONPointer("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) {
 			pointer := "#/paths" + member(path) + member(method)
-			operation, _ := c.Resolve(pointer)
+			operation, _ := c.ResolveJSONPointer(pointer)
 			if operation == nil || !include(operation) { // skip "parameters", which is not an operation
 				continue
 			}
 
 			c.addBodies(bodies, pointer+"/requestBody")
-			responses, _ := c.Resolve(pointer + "/responses")
+			responses, _ := c.ResolveJSONPointer(pointer + "/responses")
 			for status := range responses {
 				c.addBodies(bodies, pointer+"/responses/"+status)
 			}
@@ -37,14 +37,14 @@ func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
 }
 
 // addBodies adds the media types of the request body or the response at a pointer.
-func (c *File) addBodies(bodies map[string]Body, pointer string) {
-	_, pointer = c.Resolve(pointer)
-	content, _ := c.Resolve(pointer + "/content")
+func (c *OpenAPISpec) addBodies(bodies map[string]Body, pointer string) {
+	_, pointer = c.ResolveJSONPointer(pointer)
+	content, _ := c.ResolveJSONPointer(pointer + "/content")
 	for mediaType := range content {
 		body := Body{Pointer: pointer + "/content" + member(mediaType), MediaType: mediaType, Examples: map[string]any{}}
-		examples, _ := c.Resolve(body.Pointer + "/examples")
+		examples, _ := c.ResolveJSONPointer(body.Pointer + "/examples")
 		for name := range examples {
-			example, _ := c.Resolve(body.Pointer + "/examples/" + name)
+			example, _ := c.ResolveJSONPointer(body.Pointer + "/examples/" + name)
 			body.Examples[name] = example["value"]
 		}
 		bodies[body.Pointer] = body
@@ -52,4 +52,6 @@ func (c *File) addBodies(bodies map[string]Body, pointer string) {
 }
 
 // Validate checks a value against the schema of a body.
-func (c *File) Validate(body Body, value any) error { return c.validate(body.Pointer+"/schema", value) }
+func (c *OpenAPISpec) Validate(body Body, value any) error {
+	return c.validate(body.Pointer+"/schema", value)
+}

@@ -60,8 +60,8 @@ type Proxy struct {
 	hit  bool
 }
 
-// Set replaces the rule, and clears the recorded requests.
-func (p *Proxy) Set(rule Rule) {
+// SetRule replaces the rule, and clears the recorded requests.
+func (p *Proxy) SetRule(rule Rule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.rule = rule
@@ -69,9 +69,9 @@ func (p *Proxy) Set(rule Rule) {
 	p.hit = false
 }
 
-// Clear removes the rule. It returns the requests that matched since the call to Set, as "METHOD path", and whether the fault was
+// ClearRule removes the rule. It returns the requests that matched since the call to Set, as "METHOD path", and whether the fault was
 // injected.
-func (p *Proxy) Clear() (seen []string, hit bool) {
+func (p *Proxy) ClearRule() (seen []string, hit bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	seen = p.seen

@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Action is the kind of request that a client made.
-type Action uint8
+// RequestKind is the kind of request that a client made.
+type RequestKind uint8
 
 // The actions.
 const (
-	Submit Action = iota // submit an operation
-	Read                 // read the record
+	Submit RequestKind = iota // submit an operation
+	Read                      // read the record
 )
 
 // Outcome says how a call ended.
@@ -49,7 +49,7 @@ type Event struct {
 	// Skew is how far the wall clock of the clients' machine has been stepped forward since the run began.
 	Skew time.Duration
 
-	Action Action
+	Action RequestKind
 	Op     registry.OpID // the submitted operation
 	Prev   registry.OpID // the operation on which Op builds; empty for a create
 	Level  wire.Consistency

@@ -246,7 +246,7 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			var l PositionChecker
+			var l LogPositionChecker
 			if found := l.Add(one); len(found) > 0 {
 				t.Fatalf("first passport: got the violations %v, want none", found)
 			}

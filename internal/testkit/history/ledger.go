@@ -6,16 +6,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// PositionChecker records which operation the responses reported at each log position. The zero value is ready to use. It is not safe for
+// LogPositionChecker records which operation the responses reported at each log position. The zero value is ready to use. It is not safe for
 // concurrent use.
-type PositionChecker struct {
+type LogPositionChecker struct {
 	at map[uint64]registry.OpID
 	of map[registry.OpID]uint64
 }
 
 // Add records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
 // one.
-func (l *PositionChecker) Add(s *PassportHistory) []Violation {
+func (l *LogPositionChecker) Add(s *PassportHistory) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}
@@ -38,7 +38,7 @@ func (l *PositionChecker) Add(s *PassportHistory) []Violation {
 	return found
 }
 
-func (l *PositionChecker) enter(op registry.OpID, position uint64) (string, bool) {
+func (l *LogPositionChecker) enter(op registry.OpID, position uint64) (string, bool) {
 	was, known := l.of[op]
 	other, taken := l.at[position]
 	switch {

@@ -20,7 +20,7 @@ func (c chain) head() byte { return c[len(c)-1] }
 // One event in the model's terms: the type "in" is the request, and the type "out" is the response.
 type (
 	in struct {
-		action   Action
+		action   RequestKind
 		op, prev byte // operation numbers, or the constant none
 	}
 	out struct {

@@ -18,11 +18,11 @@ import (
 // serial number, so two pairs have different times even if they are written at the same moment.
 func WriteCertificate(t *testing.T, certFile, keyFile string, serial int64) {
 	t.Helper()
-	WriteCertificateUntil(t, certFile, keyFile, serial, time.Now().Add(time.Hour))
+	WriteCertificateExpiringAt(t, certFile, keyFile, serial, time.Now().Add(time.Hour))
 }
 
-// WriteCertificateUntil is like WriteCertificate, but the certificate is valid for the two hours before end.
-func WriteCertificateUntil(t *testing.T, certFile, keyFile string, serial int64, end time.Time) {
+// WriteCertificateExpiringAt is like WriteCertificate, but the certificate is valid for the two hours before end.
+func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial int64, end time.Time) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -32,9 +32,9 @@ type binary struct {
 	err  error
 }
 
-// Binary returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its directory.
+// DcannBinaryPath returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its directory.
 // All tests in the process share it, so their TestMain must defer RemoveBinaries.
-func Binary(t testing.TB, tags ...string) string {
+func DcannBinaryPath(t testing.TB, tags ...string) string {
 	t.Helper()
 	list := strings.Join(tags, ",")
 	entry, _ := binaries.LoadOrStore(list, new(binary))

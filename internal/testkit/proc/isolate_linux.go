@@ -11,7 +11,7 @@ import (
 // Chromium drops its requests when the host's network changes. Also, other namespaces could copy a test's mount and keep it
 // alive.
 //
-// It needs root. For other users it does nothing, and testkit.NeedRoot fails the tests.
+// It needs root. For other users it does nothing, and testkit.FailUnlessRoot fails the tests.
 func ReexecInNamespaces() {
 	const done = "PROC_ISOLATED"
 	if os.Getenv(done) != "" || os.Geteuid() != 0 {

@@ -92,7 +92,7 @@ func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 	testkit.RetryUntilOK(t, func() error { return os.Remove(file) })
 }
 
-func TestRunKeepsStreamsAndExitCode(t *testing.T) {
+func TestRunReturnsOutputAndExitCode(t *testing.T) {
 	// The background sleep inherits the output streams. Run must not wait for it.
 	r := Run(t, shell("sleep 1000 & echo out; echo err >&2; exit 3"))
 	if r.Stdout != "out\n" || r.Stderr != "err\n" || r.Code != 3 {
@@ -113,7 +113,7 @@ func TestExecStopsWhenContextIsCancelled(t *testing.T) {
 
 func TestAwaitErrorIncludesOutputOfExitedProcess(t *testing.T) {
 	p := Start(t, shell("printf 'no %s' port >&2; exit 4"))
-	err := p.Await(t.Context(), func() error { return io.EOF })
+	err := p.AwaitCondition(t.Context(), func() error { return io.EOF })
 	if !errors.Is(err, io.EOF) || !strings.Contains(err.Error(), "exit status 4") || !strings.HasSuffix(err.Error(), "no port") {
 		t.Errorf("got %v, want the last error, the exit status and the log", err)
 	}

@@ -10,8 +10,8 @@ import (
 
 // This file reads a running process's statistics from Linux's /proc. See proc(5).
 
-// Stat returns the fields of /proc/PID/stat that follow the process's name. The first field is the state, such as T for stopped.
-func (p *Process) Stat() ([]string, error) {
+// ProcStatFields returns the fields of /proc/PID/stat that follow the process's name. The first field is the state, such as T for stopped.
+func (p *Process) ProcStatFields() ([]string, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
 	afterName := text[bytes.LastIndexByte(text, ')')+1:] // the name may hold any character
 	return strings.Fields(string(afterName)), err
@@ -19,7 +19,7 @@ func (p *Process) Stat() ([]string, error) {
 
 // CPUTime returns the process's user plus system CPU time, with a resolution of 10 ms.
 func (p *Process) CPUTime() (time.Duration, error) {
-	fields, err := p.Stat()
+	fields, err := p.ProcStatFields()
 	if err != nil {
 		return 0, err
 	}

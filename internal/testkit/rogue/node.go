@@ -17,7 +17,7 @@ import (
 )
 
 // ServeHTTP serves the view's checkpoint, tiles and bundles, as a node does.
-func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (v Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	typ := wire.TypeJSON
 	var body []byte
 	path := r.URL.Path
@@ -54,7 +54,7 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body)
 }
 
-func (v View) bundles(r *http.Request) []byte {
+func (v Snapshot) bundles(r *http.Request) []byte {
 	var q proof.Query
 	var ids []registry.ID
 	q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
@@ -89,7 +89,7 @@ func NewNode() *Node { return NewNodeAt("127.0.0.1:0") }
 // over the port after Close.
 func NewNodeAt(address string) *Node {
 	n := new(Node)
-	n.Fail(registry.Unavailable)
+	n.RejectAllRequests(registry.Unavailable)
 	n.Server = &httptest.Server{Listener: Must(net.Listen("tcp", address)), Config: new(http.Server)}
 	n.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.Requests.Add(1)
@@ -104,7 +104,7 @@ func (n *Node) SetHandler(h http.Handler) { n.shown.Store(&h) }
 
 func (n *Node) SetHandlerFunc(f http.HandlerFunc) { n.SetHandler(f) }
 
-// Fail makes the node reject all further requests with an error of this kind.
-func (n *Node) Fail(kind registry.Kind) {
+// RejectAllRequests makes the node reject all further requests with an error of this kind.
+func (n *Node) RejectAllRequests(kind registry.Kind) {
 	n.SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { WriteProblem(w, kind) })
 }

@@ -12,7 +12,7 @@ func (r *Registry) Create(record *registry.Record) registry.ID {
 	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: record})
 	if k := merkle.RecordKey(string(id)); record.Kind == registry.Organisation {
 		created := &r.subjects[k].entries[0]
-		created.OrgStatus = new(r.Append(merkle.TypePending, k, 0, created.JWS))
+		created.OrgStatus = new(r.AppendLeaf(merkle.TypePending, k, 0, created.JWS))
 	}
 	return id
 }

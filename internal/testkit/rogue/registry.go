@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Country is the country of a registry created by New.
-const Country = registry.Country("xz")
+// DefaultCountry is the country of a registry created by New.
+const DefaultCountry = registry.Country("xz")
 
 // Registry is one branch of a malicious registry's history. It starts with a policy, an accredited provider (Vault), and a
 // passport (Alice) with a strand that the provider has accepted. It is not safe for concurrent use.
@@ -58,7 +58,7 @@ func Must[T any](v T, err error) T {
 }
 
 // New returns a registry whose entries are a week old.
-func New() *Registry { return NewForCountry(Country) }
+func New() *Registry { return NewForCountry(DefaultCountry) }
 
 // NewForCountry is like New, for the given country.
 func NewForCountry(country registry.Country) *Registry {
@@ -93,8 +93,8 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
-// Restore simulates restoring r from a backup. It returns a fork of that backup on the next timeline, with a new log origin.
-func (r *Registry) Restore(backup *Registry) *Registry {
+// RestoreFromBackup simulates restoring r from a backup. It returns a fork of that backup on the next timeline, with a new log origin.
+func (r *Registry) RestoreFromBackup(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.TimelineNumber = r.TimelineNumber + 1
 	f.Origin = proof.Origin("rogue.example", r.country, f.TimelineNumber)
@@ -138,8 +138,8 @@ func (r *Registry) passport() *registry.Record {
 	}
 }
 
-// Append adds a leaf to the log and to the map, without checking any rule. It returns the leaf's salt.
-func (r *Registry) Append(t merkle.Type, k merkle.Key, seq uint64, signed string) (salt proof.Bytes32) {
+// AppendLeaf adds a leaf to the log and to the map, without checking any rule. It returns the leaf's salt.
+func (r *Registry) AppendLeaf(t merkle.Type, k merkle.Key, seq uint64, signed string) (salt proof.Bytes32) {
 	rand.Read(salt[:])
 	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], signed...))))
 	s := r.subjects[k]
@@ -151,7 +151,7 @@ func (r *Registry) Append(t merkle.Type, k merkle.Key, seq uint64, signed string
 
 // enter is like Append, but also stores the signed object so that bundles include it.
 func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string) {
-	salt := r.Append(t, k, seq, signed)
+	salt := r.AppendLeaf(t, k, seq, signed)
 	s := r.subjects[k]
 	s.entries = append(slices.Clip(s.entries), proof.Entry{Time: r.now, Salt: salt, JWS: signed})
 	r.subjects[k] = s
@@ -192,8 +192,8 @@ func (r *Registry) EraseAlice() {
 	r.operate(merkle.TypeErase, registry.Content{Act: registry.Erase, ID: r.Alice})
 }
 
-// MoveVault changes the endpoint of the built-in provider, r.Vault.
-func (r *Registry) MoveVault(url string) {
+// SetVaultEndpoint changes the endpoint of the built-in provider, r.Vault.
+func (r *Registry) SetVaultEndpoint(url string) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Vault, Record: r.vault(url)})
 }
 
@@ -213,8 +213,8 @@ func (r *Registry) SetAcceptance(accepted bool) {
 	r.enter(t, k, r.subjects[k].opening.Count, Must(c.Sign(r.listed, "sign-1")).Compact())
 }
 
-// RepeatAcceptance appends the provider's first acceptance to the log again.
-func (r *Registry) RepeatAcceptance() {
+// ReplayFirstAcceptance appends the provider's first acceptance to the log again.
+func (r *Registry) ReplayFirstAcceptance() {
 	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
 	r.enter(merkle.TypeAccepted, k, r.subjects[k].opening.Count, r.subjects[k].entries[0].JWS)
 }
@@ -232,7 +232,7 @@ func (r *Registry) AppendZoneVersion(z registry.ZoneVersion) {
 // AppendFillerLeaves appends leaves for n filler passports, which no test looks up.
 func (r *Registry) AppendFillerLeaves(n int) {
 	for range n {
-		r.Append(merkle.TypeCreate, merkle.RecordKey(rand.Text()), 0, "")
+		r.AppendLeaf(merkle.TypeCreate, merkle.RecordKey(rand.Text()), 0, "")
 	}
 }
 

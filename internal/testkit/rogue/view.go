@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// View is a snapshot of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign appends to
+// Snapshot is a snapshot of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign appends to
 // v.Note.
-type View struct {
+type Snapshot struct {
 	proof.Checkpoint
 	Leaves []merkle.Leaf
 
@@ -33,23 +33,23 @@ type View struct {
 }
 
 // Seal appends a seal to the log, signs the checkpoint, and returns the resulting view.
-func (r *Registry) Seal() View {
-	v := View{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
-	v.subjects = Must(merkle.BuildMap(0, &rows{View: &v}, nil))
+func (r *Registry) Seal() Snapshot {
+	v := Snapshot{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
+	v.subjects = Must(merkle.BuildMap(0, &rows{Snapshot: &v}, nil))
 	v.seal = proof.Seal{Root: proof.Bytes32(v.subjects.Root()), Epoch: r.TimelineNumber, Time: r.tick()}
 	r.leaves = append(r.leaves, Must(merkle.NewSeal(v.subjects.Root(), r.TimelineNumber, int64(r.now))))
 	return v.WithLeaves(r.leaves)
 }
 
 // WithLeaves returns a copy of v whose log consists of the given leaves, with a checkpoint signed by the same key.
-func (v View) WithLeaves(leaves []merkle.Leaf) View {
+func (v Snapshot) WithLeaves(leaves []merkle.Leaf) Snapshot {
 	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
 	return v.WithExtendedLog(leaves)
 }
 
 // WithExtendedLog is like WithLeaves, for leaves that extend v's log. It hashes only the new leaves.
-func (v View) WithExtendedLog(leaves []merkle.Leaf) View {
+func (v Snapshot) WithExtendedLog(leaves []merkle.Leaf) Snapshot {
 	var pieces []merkle.TileSegment
 	v.log, pieces = v.log.Append(leaves[v.log.Size():]...)
 	v.Leaves = slices.Clip(leaves)
@@ -75,18 +75,18 @@ func (r *Registry) Sign(text string) string {
 }
 
 // Tile implements merkle.Tiles.
-func (v View) Tile(t merkle.Tile) ([]byte, error) {
+func (v Snapshot) Tile(t merkle.Tile) ([]byte, error) {
 	return v.tiles[merkle.Tile{Level: t.Level, Index: t.Index}], nil
 }
 
 // WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at the given size.
-func (v View) WitnessRequest(old int64) wire.AddCheckpoint {
+func (v Snapshot) WitnessRequest(old int64) wire.AddCheckpoint {
 	p, _ := v.Prefix(old, v) // fails if old is 0 or exceeds the log's size; no proof exists then
 	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 
 // Cosign requests a cosignature from the witness at url, and appends it to the checkpoint's note.
-func (v *View) Cosign(ctx context.Context, url string) error {
+func (v *Snapshot) Cosign(ctx context.Context, url string) error {
 	w := client.Witness{URL: url, Transport: &http.Transport{DisableKeepAlives: true}}
 	line, err := w.Add(ctx, v.WitnessRequest(0))
 	if size, ok := errors.AsType[wire.WitnessSize](err); ok {
@@ -98,15 +98,15 @@ func (v *View) Cosign(ctx context.Context, url string) error {
 	return err
 }
 
-// SealWithProof returns the seal with its proof.
-func (v View) SealWithProof() proof.Sealed {
+// SealAndProof returns the seal with its proof.
+func (v Snapshot) SealAndProof() proof.Sealed {
 	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveLeaf(v.Size-1, v))), Seal: v.seal}
 }
 
 // Bundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
-func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
+func (v Snapshot) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
-	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
+	b := &proof.Bundle{V: 1, Log: v.SealAndProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
 	if id == "" {
 		return b
 	}
@@ -130,9 +130,9 @@ func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 }
 
 // ZoneBundle returns the proof of the root zone that the registry follows.
-func (v View) ZoneBundle() *proof.Bundle {
+func (v Snapshot) ZoneBundle() *proof.Bundle {
 	k := merkle.ZoneKey()
-	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
+	b := &proof.Bundle{V: 1, Log: v.SealAndProof().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
 	if s := v.of.subjects[k]; len(s.entries) > 0 {
 		b.Subject.Chain = new(proof.Bytes32(s.before.Chain))
 		b.Subject.Last = &s.entries[len(s.entries)-1]
@@ -140,7 +140,7 @@ func (v View) ZoneBundle() *proof.Bundle {
 	return b
 }
 
-func (v View) history(k merkle.Key, from uint64) *proof.History {
+func (v Snapshot) history(k merkle.Key, from uint64) *proof.History {
 	h := &proof.History{Map: v.prove(k)}
 	count := uint64(0)
 	for _, e := range v.of.subjects[k].entries {
@@ -156,13 +156,13 @@ func (v View) history(k merkle.Key, from uint64) *proof.History {
 	return h
 }
 
-func (v View) prove(k merkle.Key) []byte { return Must(v.subjects.Prove(k, &rows{View: &v})) }
+func (v Snapshot) prove(k merkle.Key) []byte { return Must(v.subjects.Prove(k, &rows{Snapshot: &v})) }
 
 func compareKeys(a, b merkle.Key) int { return bytes.Compare(a[:], b[:]) }
 
 // rows implements merkle.Rows.
 type rows struct {
-	*View
+	*Snapshot
 	next int
 }
 
@@ -177,5 +177,5 @@ func (r *rows) Next() (k merkle.Key, _ merkle.Row, _ error) {
 	}
 	k = r.keys[r.next]
 	r.next++
-	return k, merkle.Row(nil).With(0, r.of.subjects[k].opening), nil
+	return k, merkle.Row(nil).WithOpening(0, r.of.subjects[k].opening), nil
 }

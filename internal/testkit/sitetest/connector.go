@@ -89,15 +89,15 @@ func (s *Site) StartConnector() Connector {
 	public := s.FreeAddressOn("127.0.0.1")
 	api := s.FreeAddressOn("127.0.0.1")
 	application := s.FreeAddressOn("127.0.0.1")
-	issuer := "http://" + UseLocalhostName(public)
-	callback := "http://" + UseLocalhostName(application) + "/callback"
+	issuer := "http://" + ReplaceIPWithLocalhost(public)
+	callback := "http://" + ReplaceIPWithLocalhost(application) + "/callback"
 	s.Run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
-		issuer, callback, UseLocalhostName(application))
+		issuer, callback, ReplaceIPWithLocalhost(application))
 	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
 	s.Accredit(company)
 	s.Run("wallet init --wallet dora --sheet dora.txt") // waits until this write is published, and so the accreditation too
 	webhook := s.StartFailingWebhookReceiver(application)
-	s.Start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
+	s.StartServer("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
 	s.AwaitText(issuer+"/readyz", "")
 
 	// Sign in as a browser would: start the login, choose a wallet, and approve in that wallet.

@@ -14,8 +14,8 @@ type Gate struct {
 	Revocable   string // ID of the grant in the file first.grant; a second grant is in second.grant
 }
 
-// UseLocalhostName replaces 127.0.0.1 in address with localhost, the form that a test country's records allow.
-func UseLocalhostName(address string) string {
+// ReplaceIPWithLocalhost replaces 127.0.0.1 in address with localhost, the form that a test country's records allow.
+func ReplaceIPWithLocalhost(address string) string {
 	return strings.Replace(address, "127.0.0.1", "localhost", 1)
 }
 
@@ -23,17 +23,17 @@ func UseLocalhostName(address string) string {
 func (s *Site) StartGate(flags ...string) Gate {
 	s.T.Helper()
 	s.StartSingleNode()
-	return s.AddGate(flags...)
+	return s.StartGateOnRunningRegistry(flags...)
 }
 
-// AddGate is like StartGate, but uses the registry xa that is already running.
-func (s *Site) AddGate(flags ...string) (g Gate) {
+// StartGateOnRunningRegistry is like StartGate, but uses the registry xa that is already running.
+func (s *Site) StartGateOnRunningRegistry(flags ...string) (g Gate) {
 	s.T.Helper()
 	s.WriteFile("trust.txt", s.Run("trust"))
 	s.Env = append(s.Env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+Timeout.String())
 
 	address := s.FreeAddressOn("127.0.0.1")
-	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", UseLocalhostName(address))
+	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", ReplaceIPWithLocalhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
 	g.Shop = s.RegisterCompany()
 	s.Run("wallet init --sheet sheet.txt") // waits until this write is published, and so the accreditations too
@@ -47,7 +47,7 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	}
 
 	g.Readyz = "http://" + address + "/dcann/readyz"
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 
 	s.Run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", g.Vault)

@@ -29,7 +29,7 @@ func (s *Site) InitCluster(country string, nodes int) (urls []string) {
 // StartNode starts a node, such as xa/n1.
 func (s *Site) StartNode(node string) {
 	s.T.Helper()
-	s.Start(node, "serve --config %s/node.yaml --min-free 32MiB", node)
+	s.StartServer(node, "serve --config %s/node.yaml --min-free 32MiB", node)
 }
 
 // StartSingleNode bootstraps a one-node registry for the country xa, starts it, and directs all commands to it.
@@ -56,8 +56,8 @@ func (s *Site) StartDevNode() (node *Process, address string) {
 	return node, address
 }
 
-// NewKeys makes the key file NAME.pem for each name.
-func (s *Site) NewKeys(names ...string) {
+// CreateKeyFiles makes the key file NAME.pem for each name.
+func (s *Site) CreateKeyFiles(names ...string) {
 	s.T.Helper()
 	for _, name := range names {
 		s.Run("key new --out %s.pem", name)
@@ -68,7 +68,7 @@ func (s *Site) NewKeys(names ...string) {
 // in NAME.pem and NAME-sign.pem.
 func (s *Site) RegisterOrg(name, format string, args ...any) (id string) {
 	s.T.Helper()
-	s.NewKeys(name, name+"-sign")
+	s.CreateKeyFiles(name, name+"-sign")
 	id = s.Run("org create --rotation %s.pem --sign-key %[1]s-sign.pem %s", name, fmt.Sprintf(format, args...))
 	s.Accredit(id)
 	return id
@@ -98,7 +98,7 @@ const PublicStrandFlags = "--id purchases --path s/1 --visibility public --class
 
 // NewCustomer creates a passport with a public strand that is not yet accepted.
 func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry.Digest) {
-	s.NewKeys(name)
+	s.CreateKeyFiles(name)
 	id = s.Run("passport create --registry %s --rotation %s.pem", node, name)
 	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s",
 		node, name, vault, PublicStrandFlags, id))
@@ -125,9 +125,9 @@ func (s *Site) AwaitHealthy(urls []string) {
 	})
 }
 
-// EnsureLeader returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
+// CheckLeaderOrRequestTransfer returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
 // that the caller can poll.
-func (s *Site) EnsureLeader(name string) error {
+func (s *Site) CheckLeaderOrRequestTransfer(name string) error {
 	if o, err := s.ClusterStatus(); err != nil || o.Leader == name {
 		return err
 	}

@@ -22,12 +22,12 @@ type Scenario struct {
 	fail context.CancelCauseFunc
 }
 
-// RunScenario creates a site with NewWithDefaultSettings, turns on KeepLogs, and calls play(). It waits for the goroutines in
+// RunScenario creates a site with NewWithDefaultSettings, turns on EnableLogFiles, and calls play(). It waits for the goroutines in
 // Scenario.Work, and then fails t with the first failure, if any.
 func RunScenario(t testing.TB, program string, play func(*Scenario)) {
 	t.Helper()
 	d := &Scenario{Site: NewWithDefaultSettings(t, program)}
-	d.KeepLogs()
+	d.EnableLogFiles()
 	d.T = scenarioT{t, d}
 	d.Ctx, d.fail = context.WithCancelCause(t.Context())
 	defer d.fail(nil)

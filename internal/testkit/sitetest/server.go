@@ -28,8 +28,8 @@ func (s *Site) NewServer(name, format string, args ...any) *Process {
 	return &Process{Name: name, Args: strings.Fields(fmt.Sprintf(format, args...)), site: s}
 }
 
-// Start starts a server, and stores it in s.Running under name.
-func (s *Site) Start(name, format string, args ...any) {
+// StartServer starts a server, and stores it in s.Running under name.
+func (s *Site) StartServer(name, format string, args ...any) {
 	s.T.Helper()
 	p := s.NewServer(name, format, args...)
 	p.Start()
@@ -107,11 +107,11 @@ func (p *Process) Kill() {
 	}
 }
 
-// KeepLogs makes all runs of a server append to the server's LogFile instead of Process.Log. It also keeps the site's directory
+// EnableLogFiles makes all runs of a server append to the server's LogFile instead of Process.Log. It also keeps the site's directory
 // if the test fails. Use it for long runs, and call it before WithEnv and WithCommandPrefix.
-func (s *Site) KeepLogs() { s.keepsLogs = true }
+func (s *Site) EnableLogFiles() { s.keepsLogs = true }
 
-// LogFile returns the path of the file to which the named server logs after a call to KeepLogs.
+// LogFile returns the path of the file to which the named server logs after a call to EnableLogFiles.
 func (s *Site) LogFile(name string) string { return s.Path(name + ".log") }
 
 // lastLines returns the last lines of each log file, for the test's output. In CI, the files are deleted with the machine.

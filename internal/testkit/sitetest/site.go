@@ -73,7 +73,7 @@ func BinaryPath(t testing.TB, tags ...string) string {
 	t.Helper()
 	given := os.Getenv("DCANN")
 	if given == "" {
-		return proc.Binary(t, tags...)
+		return proc.DcannBinaryPath(t, tags...)
 	}
 
 	path, err := filepath.Abs(given)
@@ -186,7 +186,7 @@ func (s *Site) ExpectFailure(reason, format string, args ...any) {
 // Await polls check() until it returns nil. It fails the test at once if a server exits unexpectedly.
 func (s *Site) Await(check func() error) {
 	s.T.Helper()
-	testkit.RetryWithin(s.T, Timeout, func() error {
+	testkit.RetryUntilOKWithin(s.T, Timeout, func() error {
 		err := check()
 		if err == nil {
 			return nil
@@ -225,7 +225,7 @@ func Get(url string) (status int, body string, err error) {
 }
 
 // FreeAddress reserves a free loopback address.
-func (s *Site) FreeAddress() string { return s.FreeAddressOn(testkit.LoopbackHost()) }
+func (s *Site) FreeAddress() string { return s.FreeAddressOn(testkit.RandomLoopbackIP()) }
 
 // FreeAddressOn reserves a free address on host, and adds it to Addresses.
 func (s *Site) FreeAddressOn(host string) string {

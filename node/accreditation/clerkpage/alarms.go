@@ -64,7 +64,9 @@ func (r *row) hasInForce(n note) bool {
 	return n.Verdict == accreditation.Approved && r.Accreditation.Status == registry.OrgActive && r.Accreditation.Epoch == n.Epoch
 }
 
-func (r *row) isDeclined() bool { return decline.Is(r.Accreditation.Status, r.Accreditation.Reason) }
+func (r *row) isDeclined() bool {
+	return decline.IsDecline(r.Accreditation.Status, r.Accreditation.Reason)
+}
 
 // setNotes attaches notes to the row. If the registry shows a decline that contradicts the clerks' last decision, setNotes puts
 // the application back into the queue. It stays there until the clerks have declined it too, and no downloaded file has a

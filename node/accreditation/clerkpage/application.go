@@ -167,7 +167,7 @@ func (d *Server) decide(w http.ResponseWriter, r *http.Request) error {
 	if v.Owner == newOwner && v.Asked.MayBeSold() {
 		epoch = v.Accreditation.Epoch + 1
 	}
-	decision := v.Asked.Decide(verdict, epoch, v.Warnings())
+	decision := v.Asked.NewDecision(verdict, epoch, v.Warnings())
 	if r.PostForm.Has("verdict") && v.hasSaved(decision) { // the form was sent twice
 		return showSaved(w, v.ID)
 	}

@@ -44,7 +44,7 @@ func (d *domainChecks) result(e *accreditation.Entry) (_ accreditation.DomainChe
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if c, ok := d.results[claim{e.ID, e.Domain}]; ok {
-		return c.DomainCheck, timeutil.Between(c.at, d.now()) < checkLife
+		return c.DomainCheck, timeutil.ElapsedBetween(c.at, d.now()) < checkLife
 	}
 	return e.Check, e.Domain == ""
 }

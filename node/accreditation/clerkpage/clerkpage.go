@@ -74,8 +74,8 @@ func Open(dir string, c *client.Client, domains *accreditation.DomainChecker, no
 
 func (d *Server) Close() error { return d.notes.db.Close() }
 
-// WriteLink builds the page's link from the listening address, writes it to LinkFile, and returns it.
-func (d *Server) WriteLink(at net.Addr) (string, error) {
+// WriteLinkFile builds the page's link from the listening address, writes it to LinkFile, and returns it.
+func (d *Server) WriteLinkFile(at net.Addr) (string, error) {
 	link := fmt.Sprintf("http://%s/%s/", at, d.token)
 	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
 }
@@ -83,7 +83,7 @@ func (d *Server) WriteLink(at net.Addr) (string, error) {
 // Serve handles requests on l, and runs scans and domain checks in the background. It returns nil when ctx ends.
 func (d *Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
 	work, ctx := errgroup.WithContext(ctx)
-	server := httpservice.HTTPServer(d.handler(), log)
+	server := httpservice.NewHTTPServer(d.handler(), log)
 	server.BaseContext = func(net.Listener) context.Context { return ctx }
 	work.Go(func() error { return httpservice.Serve(server, l) })
 	work.Go(func() error {

@@ -77,7 +77,7 @@ func (d *Server) rows(l *listing) ([]*row, error) {
 const rowsPerPage = 50
 
 // position returns the row's sort key, which is also its pagination cursor. Open rows sort before settled ones, and each group is
-// in the order of accreditation.OldestFirst.
+// in the order of accreditation.CompareOldestFirst.
 func (r *row) position() string {
 	return fmt.Sprintf("%t-%020d-%s", r.settled(), r.Since.Millis(), r.ID)
 }

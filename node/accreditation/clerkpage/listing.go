@@ -61,10 +61,10 @@ func (l *listing) with(e *accreditation.Entry) *listing {
 	next := *l
 	next.newer = maps.Clone(l.newer)
 	next.newer[e.ID] = e
-	next.index = l.index.WithOverrides(slices.SortedFunc(maps.Values(next.newer), accreditation.OldestFirst))
+	next.index = l.index.WithOverrides(slices.SortedFunc(maps.Values(next.newer), accreditation.CompareOldestFirst))
 
 	others := slices.DeleteFunc(slices.Clone(l.open), func(other *accreditation.Entry) bool { return other.ID == e.ID })
-	at, _ := slices.BinarySearchFunc(others, e, accreditation.OldestFirst)
+	at, _ := slices.BinarySearchFunc(others, e, accreditation.CompareOldestFirst)
 	next.open = slices.Insert(others, at, e)
 	return &next
 }

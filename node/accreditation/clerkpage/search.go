@@ -21,7 +21,7 @@ func (d *Server) search(l *listing, open []*row, words []string) ([]*row, error)
 			settled = append(settled, r)
 		}
 	})
-	slices.SortFunc(settled, func(a, b *row) int { return accreditation.OldestFirst(&a.Entry, &b.Entry) })
+	slices.SortFunc(settled, func(a, b *row) int { return accreditation.CompareOldestFirst(&a.Entry, &b.Entry) })
 
 	open = slices.DeleteFunc(open, func(r *row) bool { return !r.matches(words) })
 	return append(open, settled...), err

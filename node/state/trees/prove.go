@@ -28,7 +28,7 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 		return merkle.Opening{}, nil, fmt.Errorf("cannot build a proof from the Merkle map: %w", err)
 	}
 
-	opening, err := merkle.CheckSubject(proof, m.Root(), subject)
+	opening, err := merkle.VerifyMapProof(proof, m.Root(), subject)
 	return opening, proof, err
 }
 
@@ -73,8 +73,8 @@ func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	return b.Set(linkKey(l.Subject(), before.Count), append(before.Chain[:], l.Bytes()...), nil)
 }
 
-// StrandChain returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
-func StrandChain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
+// StrandChainHash returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
+func StrandChainHash(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
 	if count == 0 {
 		return chain, nil
 	}
@@ -117,7 +117,7 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	// The next chain is in the following link or, for the strand's last leaf, in the map.
 	next, _, err := Prove(r, t.Map, leaf.Subject())
 	if err == nil && next.Count > before.Count+1 {
-		next.Chain, err = StrandChain(r, leaf.Subject(), before.Count+1)
+		next.Chain, err = StrandChainHash(r, leaf.Subject(), before.Count+1)
 	}
 	if err == nil && next.Chain != before.Next(leaf).Chain {
 		return damaged

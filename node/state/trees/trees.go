@@ -158,7 +158,7 @@ func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Lea
 
 		changes = append(changes, merkle.Change{Key: subject, Opening: opening})
 		key := append([]byte{local, spaceRow}, subject[:]...)
-		if err := b.Set(key, row.With(size, opening, t.PublishedSize), nil); err != nil {
+		if err := b.Set(key, row.WithOpening(size, opening, t.PublishedSize), nil); err != nil {
 			return nil, err
 		}
 	}

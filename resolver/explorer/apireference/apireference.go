@@ -29,12 +29,12 @@ import (
 // Path is the URL path of the API reference.
 const Path = "/docs/"
 
-// Server is the kind of server whose operations the page shows.
-type Server string
+// ServerKind is the kind of server whose operations the page shows.
+type ServerKind string
 
 const (
-	Node     Server = "node"
-	Resolver Server = "resolver"
+	Node     ServerKind = "node"
+	Resolver ServerKind = "resolver"
 )
 
 // policy is the Content-Security-Policy. It allows no inline script, and no request to another origin.
@@ -62,7 +62,7 @@ type content struct {
 }
 
 // Mount adds the page and its files to a server's routes.
-func Mount(r explorer.Router, server Server) {
+func Mount(r explorer.Router, server ServerKind) {
 	files := map[string]file{
 		"":                     {typeHTML, ownFile("index.html", server)},
 		"start.js":             {typeScript, ownFile("start.js", server)},
@@ -82,7 +82,7 @@ func Mount(r explorer.Router, server Server) {
 }
 
 // ownFile returns a loader for a file in the embedded directory "page". The loader replaces {{server}} with the kind of server.
-func ownFile(name string, server Server) func() (content, error) {
+func ownFile(name string, server ServerKind) func() (content, error) {
 	return sync.OnceValues(func() (content, error) {
 		text, err := page.ReadFile("page/" + name)
 		if err != nil {

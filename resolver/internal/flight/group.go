@@ -67,8 +67,8 @@ func NewQueueingGroup[T any](r *Runner, outage error) *QueueingGroup[T] {
 	return &QueueingGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
 
-// Queued returns the flight with this name that is waiting to start, or nil.
-func (g *QueueingGroup[T]) Queued(name string) *Flight[T] {
+// QueuedFlight returns the flight with this name that is waiting to start, or nil.
+func (g *QueueingGroup[T]) QueuedFlight(name string) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.waiting[name]

@@ -20,8 +20,8 @@ const (
 	Changed
 )
 
-// Decide reports whether a cached response is still current. provedAt is the size of the same log when the response was proved.
-func Decide(f ChangeSummary, provedAt int64) Verdict {
+// DecideIfChanged reports whether a cached response is still current. provedAt is the size of the same log when the response was proved.
+func DecideIfChanged(f ChangeSummary, provedAt int64) Verdict {
 	switch {
 	case f.LastChange > provedAt:
 		return Changed

@@ -7,21 +7,21 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Fingerprint is a short digest of a log's content up to some size. It distinguishes the log from a branch that a rollback has
+// LogFingerprint is a short digest of a log's content up to some size. It distinguishes the log from a branch that a rollback has
 // abandoned. It is too short to detect a deliberate fork, which is the job of witnesses.
 //
 // Callers store a Fingerprint inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash, and
 // the time of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their
 // checkpoint's proof, in milliseconds.
-type Fingerprint int64
+type LogFingerprint int64
 
-func fingerprintOf(log merkle.Log, last merkle.Leaf) Fingerprint {
+func fingerprintOf(log merkle.Log, last merkle.Leaf) LogFingerprint {
 	root := log.Root()
-	return math.MinInt64 | Fingerprint(binary.BigEndian.Uint32(root[:]))<<32 | Fingerprint(uint32(last.Time()/1000))
+	return math.MinInt64 | LogFingerprint(binary.BigEndian.Uint32(root[:]))<<32 | LogFingerprint(uint32(last.Time()/1000))
 }
 
 // UnixSeconds returns the time of the last leaf, in Unix seconds.
-func (f Fingerprint) UnixSeconds() int64 {
+func (f LogFingerprint) UnixSeconds() int64 {
 	if f >= 0 {
 		return int64(f) / 1000
 	}
@@ -29,7 +29,7 @@ func (f Fingerprint) UnixSeconds() int64 {
 }
 
 // Matches reports whether f, from a caller's cursor, agrees with the fingerprint that a Table has for the same log size.
-func (f Fingerprint) Matches(known Fingerprint) bool {
+func (f LogFingerprint) Matches(known LogFingerprint) bool {
 	if f < 0 {
 		return f == known
 	}

@@ -8,7 +8,7 @@ import (
 // VerifiedRange is a sequence of verified leaves. Only Verify creates one, so no unverified leaf can enter a Table.
 type VerifiedRange struct {
 	leaves       []merkle.Leaf
-	fingerprints []Fingerprint // the log's fingerprint after each leaf
+	fingerprints []LogFingerprint // the log's fingerprint after each leaf
 	end          merkle.Log
 }
 
@@ -16,7 +16,7 @@ type VerifiedRange struct {
 // verified the size and the root, but the starting log need not be trusted. The error's kind is Unverifiable.
 func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (VerifiedRange, error) {
 	end := start
-	fingerprints := make([]Fingerprint, len(leaves))
+	fingerprints := make([]LogFingerprint, len(leaves))
 	for i, leaf := range leaves {
 		end, _ = end.Append(leaf)
 		fingerprints[i] = fingerprintOf(end, leaf)
@@ -29,8 +29,8 @@ func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash
 	return VerifiedRange{leaves, fingerprints, end}, nil
 }
 
-// End returns the state of the log after the range's last leaf.
-func (r VerifiedRange) End() merkle.Log { return r.end }
+// LogAtEnd returns the state of the log after the range's last leaf.
+func (r VerifiedRange) LogAtEnd() merkle.Log { return r.end }
 
 func (r VerifiedRange) from() int64 { return r.end.Size() - int64(len(r.leaves)) }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Table records the last change to each subject within a contiguous range of one log. One goroutine may call Add while
+// LastChangeTable records the last change to each subject within a contiguous range of one log. One goroutine may call Add while
 // others read.
-type Table struct {
+type LastChangeTable struct {
 	capacity int64
 
 	mu       sync.RWMutex // Add reads without the lock, since it is the only writer
@@ -23,12 +23,12 @@ type Table struct {
 // leafRow is the part of a leaf that a Table stores.
 type leafRow struct {
 	subject     ShortKey
-	fingerprint Fingerprint // fingerprint of the log that ends with this leaf
+	fingerprint LogFingerprint // fingerprint of the log that ends with this leaf
 }
 
-// NewTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
-func NewTable(capacity int64) *Table {
-	return &Table{capacity: capacity, changes: map[ShortKey]int64{}}
+// NewLastChangeTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
+func NewLastChangeTable(capacity int64) *LastChangeTable {
+	return &LastChangeTable{capacity: capacity, changes: map[ShortKey]int64{}}
 }
 
 // ShortKey is a subject's key, truncated to save memory. A collision only causes an unnecessary fetch.
@@ -37,8 +37,8 @@ type ShortKey uint64
 // ShortKeyOf returns the ShortKey of a subject.
 func ShortKeyOf(subject merkle.Key) ShortKey { return ShortKey(binary.BigEndian.Uint64(subject[:])) }
 
-// Facts returns the table's range, and the positions of the last changes that affect these subjects.
-func (t *Table) Facts(subjects ...merkle.Key) ChangeSummary {
+// SummarizeChanges returns the table's range, and the positions of the last changes that affect these subjects.
+func (t *LastChangeTable) SummarizeChanges(subjects ...merkle.Key) ChangeSummary {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 
@@ -51,7 +51,7 @@ func (t *Table) Facts(subjects ...merkle.Key) ChangeSummary {
 
 // ChangedSubjects returns the subjects changed by the leaves in [from, to), sorted and without duplicates. It returns false if
 // the table does not cover that whole range.
-func (t *Table) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
+func (t *LastChangeTable) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if from < t.from || to > t.to {
@@ -68,7 +68,7 @@ func (t *Table) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
 }
 
 // Fingerprint returns the log's fingerprint at the given size. It returns false if the table lacks the leaf at position size-1.
-func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
+func (t *LastChangeTable) Fingerprint(size int64) (_ LogFingerprint, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if size <= t.from || size > t.to {
@@ -78,17 +78,19 @@ func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
 }
 
 // OldestKeptPosition returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
-func (t *Table) OldestKeptPosition() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
+func (t *LastChangeTable) OldestKeptPosition() int64 {
+	return max(0, t.SummarizeChanges().To-t.capacity*3/4)
+}
 
 // Add extends the table at either end. If r neither overlaps nor adjoins the table, it replaces the table's content.
-func (t *Table) Add(r VerifiedRange) {
+func (t *LastChangeTable) Add(r VerifiedRange) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {
 		t.forgetBefore(t.OldestKeptPosition())
 	}
 }
 
-func (t *Table) insert(r VerifiedRange) {
+func (t *LastChangeTable) insert(r VerifiedRange) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -134,7 +136,7 @@ func changesOnlyItsSubject(t merkle.Type) bool {
 
 // forgetBefore drops the leaves before position. It builds a new map without the lock, so that readers are not blocked
 // meanwhile.
-func (t *Table) forgetBefore(position int64) {
+func (t *LastChangeTable) forgetBefore(position int64) {
 	kept := map[ShortKey]int64{}
 	for key, size := range t.changes {
 		if size > position {

@@ -40,9 +40,9 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 		leaves = append(leaves, newLeaf(t, types[random.IntN(len(types))], random.IntN(subjects)))
 	}
 
-	table := NewTable(capacity)
+	table := NewLastChangeTable(capacity)
 	seen := map[Verdict]bool{}
-	for span := table.Facts(); span.To < 480; {
+	for span := table.SummarizeChanges(); span.To < 480; {
 		switch step := random.Int64N(20); {
 		case step == 0:
 			table.Add(rangeOf(t, leaves, span.To+3, span.To+5))
@@ -51,7 +51,7 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 		default:
 			table.Add(rangeOf(t, leaves, span.To, span.To+step/2))
 		}
-		span = table.Facts()
+		span = table.SummarizeChanges()
 		if len(table.changes) > capacity {
 			t.Fatalf("the table has %d subjects, want at most %d", len(table.changes), capacity)
 		}
@@ -68,7 +68,7 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 				t.Fatalf("subject %d at %d in %+v: got the keys %x, %t; changed: %t", i, provedAt, span, keys, kept, changed)
 			}
 
-			got := Decide(table.Facts(subject(i)), provedAt)
+			got := DecideIfChanged(table.SummarizeChanges(subject(i)), provedAt)
 			seen[got] = true
 			if (got == Unchanged) != (covered && !changed && !barred) || covered && (got == Changed) != changed {
 				t.Fatalf("subject %d at %d in %+v: got verdict %d; changed: %t, barred: %t", i, provedAt, span, got, changed, barred)

@@ -10,18 +10,18 @@ import (
 
 // This file has the checks that apply to a whole log, not to a single subject.
 
-// ZoneOrder describes how a registry's version of the root zone relates to the resolver's version.
-type ZoneOrder int
+// ZoneComparison describes how a registry's version of the root zone relates to the resolver's version.
+type ZoneComparison int
 
 // The results of CompareZones.
 const (
-	ZoneSameOrOlder ZoneOrder = iota
-	ZoneNewer                 // the resolver's copy is out of date
-	ZoneConflicting           // the board has signed conflicting versions
+	ZoneSameOrOlder ZoneComparison = iota
+	ZoneNewer                      // the resolver's copy is out of date
+	ZoneConflicting                // the board has signed conflicting versions
 )
 
 // CompareZones compares the version of the root zone that a registry has logged with the resolver's.
-func CompareZones(logged, ours registry.ZoneVersion) ZoneOrder {
+func CompareZones(logged, ours registry.ZoneVersion) ZoneComparison {
 	switch {
 	case logged == ours || ours.After(logged):
 		return ZoneSameOrOlder
@@ -53,10 +53,10 @@ func EnoughWitnessesResponded(seen []proof.Checkpoint, errs []error, needsCosign
 	return hasCheckpoint || allResponded || oneResponded && needsCosignatures
 }
 
-// WitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. This matters if the
+// HaveWitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. This matters if the
 // witnesses responded before the node did. A witness that was behind may have seen another branch since then, so its response
 // cannot rule out a fork.
-func WitnessesCaughtUp(size int64, seen []proof.Checkpoint, errs []error) bool {
+func HaveWitnessesCaughtUp(size int64, seen []proof.Checkpoint, errs []error) bool {
 	for i, c := range seen {
 		if errs[i] == nil && c.Size < size {
 			return false

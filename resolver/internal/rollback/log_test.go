@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func TestWitnessesSuffice(t *testing.T) {
+func TestEnoughWitnessesResponded(t *testing.T) {
 	for name, c := range map[string]struct {
 		sizes                [2]int64
 		errs                 [2]error

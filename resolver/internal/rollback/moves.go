@@ -11,8 +11,8 @@ import (
 // in a country. A source registry is one that the passport has left. The source closes the passport's history, and later purges
 // it.
 
-// History summarises a moved passport's history, as proved by one country.
-type History struct {
+// MoveHistory summarises a moved passport's history, as proved by one country.
+type MoveHistory struct {
 	Country        registry.Country
 	TimelineNumber uint64        // timeline of the log that proved it; 0 for a country's first log
 	Head           registry.OpID // empty after a purge
@@ -23,7 +23,7 @@ type History struct {
 	Transfers []registry.OpID                      // transfer operations, including undone ones
 }
 
-func (a History) purged() bool { return a.Head == "" }
+func (a MoveHistory) purged() bool { return a.Head == "" }
 
 // Continuity describes whether a passport's history continues the history that a source registry closed.
 type Continuity int
@@ -36,7 +36,7 @@ const (
 )
 
 // ContinuityWith compares this history with the history that a source registry had when the passport left it.
-func (a History) ContinuityWith(source History) Continuity {
+func (a MoveHistory) ContinuityWith(source MoveHistory) Continuity {
 	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
 	closed := source.Openings[source.Country] // the same part, as the source registry has it
 
@@ -52,7 +52,7 @@ func (a History) ContinuityWith(source History) Continuity {
 // continuesRepeated reports whether this history continues a repeated move. A move is repeated if the source registry lost it in
 // a restore, and then closed the passport again in a later timeline. The source's new history may then have any length. Its
 // original history is still valid, because the source's earlier log signed it.
-func (a History) continuesRepeated(source History) bool {
+func (a MoveHistory) continuesRepeated(source MoveHistory) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the response was cached by an earlier release
 		closedAgainIn = source.TimelineNumber
@@ -66,7 +66,7 @@ func (a History) continuesRepeated(source History) bool {
 //
 // An operation's ID commits to all earlier operations. If a.Transfers has the source's head, this history therefore contains
 // everything that the holder signed in the source's history.
-func (a History) continuesReclosed(source History) bool {
+func (a MoveHistory) continuesReclosed(source MoveHistory) bool {
 	closedIn, livedThere := a.ClosedIn[source.Country]
 	if !livedThere || closedIn >= source.TimelineNumber {
 		return false
@@ -81,7 +81,7 @@ func (a History) continuesReclosed(source History) bool {
 // includesLaterStay is called on a source registry's history. It reports whether that history includes a stay in another country
 // that the destination's history lacks. If so, the passport has returned to the source, and the destination's history predates
 // that return. The result is false after a purge.
-func (a History) includesLaterStay(destination History) bool {
+func (a MoveHistory) includesLaterStay(destination MoveHistory) bool {
 	for country, opening := range a.Openings {
 		if country != a.Country && opening.Count > destination.Openings[country].Count {
 			return true
@@ -93,7 +93,7 @@ func (a History) includesLaterStay(destination History) bool {
 // restoredSince reports whether a.Country's registry was restored after it closed the passport's earlier stay. The source
 // registry's history records that closing. If the source has purged its history, restoredSince reports whether a.Country's
 // registry was ever restored.
-func (a History) restoredSince(source History) bool {
+func (a MoveHistory) restoredSince(source MoveHistory) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
@@ -101,7 +101,7 @@ func (a History) restoredSince(source History) bool {
 // PredatesMoveFrom reports whether this history, which ends with a move abroad, is older than the passport's move out of the
 // source registry. That happens when a passport returns to a country, and a lagging node there still serves the "moved" pointer
 // from the first stay.
-func (a History) PredatesMoveFrom(source History) bool {
+func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 	shown := a.Openings[a.Country]
 	known := source.Openings[a.Country]
 	if shown != known && a.restoredSince(source) { // after a restore, the history may have any length
@@ -113,7 +113,7 @@ func (a History) PredatesMoveFrom(source History) bool {
 // lacksStay reports whether this history lacks the passport's last stay in a source registry. If the source has purged its
 // history, the resolver's repair.Mark may be from an earlier stay, and would accept a truncated history. So in that case,
 // lacksStay is true only if all stays in the source are missing.
-func (a History) lacksStay(source History) bool {
+func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
 		return carried == 0
@@ -123,7 +123,7 @@ func (a History) lacksStay(source History) bool {
 
 // CountLostMoves returns the number of moves, counted from the start of sources, that this history lacks. Moves are missing if a
 // restore has lost the passport's return from those countries.
-func (a History) CountLostMoves(sources []History) int {
+func (a MoveHistory) CountLostMoves(sources []MoveHistory) int {
 	next := a
 	for i, source := range slices.Backward(sources) {
 		if a.lacksStay(source) && next.restoredSince(source) && !a.continuesRepeated(source) {

@@ -9,9 +9,9 @@ import (
 
 // Country xb serves a passport that left xa with 3 entries, before xa was restored. Since then, xa has closed the passport with 6
 // entries.
-func TestOnlyRepeatedMoveExcusesHistoryMismatch(t *testing.T) {
+func TestHistoryMismatchAfterSourceRegistryRestore(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
-	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
+	shown := MoveHistory{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 	shown.ClosedAt = map[registry.Country]registry.Millis{"xa": 2}
 	shown.Transfers = []registry.OpID{"transfer"}
 
@@ -27,7 +27,7 @@ func TestOnlyRepeatedMoveExcusesHistoryMismatch(t *testing.T) {
 		"it returned, and left again":            {5, 5, openings{"xa": {Count: 6}, "xb": {Count: 3}}, false},
 		"there was no restore":                   {0, 0, openings{"xa": {Count: 6}}, false},
 	} {
-		source := History{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
+		source := MoveHistory{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
 		source.TimelineNumber = test.timeline
 		source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
 		if got := shown.ContinuityWith(source); (got == Continues) != test.accepted {
@@ -52,15 +52,15 @@ func TestLostMovesAreCountedAfterDestinationIsRestored(t *testing.T) {
 		"the restore was before the passport left": {closedIn: 5},
 		"nothing is missing":                       {carried: 6},
 	} {
-		shown := History{Country: "xa", Openings: openings{"xb": {Count: test.carried}}}
+		shown := MoveHistory{Country: "xa", Openings: openings{"xb": {Count: test.carried}}}
 		shown.TimelineNumber = 5
-		source := History{Country: "xb", Openings: openings{"xb": {Count: 6}}}
+		source := MoveHistory{Country: "xb", Openings: openings{"xb": {Count: 6}}}
 		if !test.purged {
 			source.Head = "transfer"
 			source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn, "xb": 0}
 		}
 
-		if got := shown.CountLostMoves([]History{source}); got != test.lost {
+		if got := shown.CountLostMoves([]MoveHistory{source}); got != test.lost {
 			t.Errorf("%s: %d stays count as lost, want %d", name, got, test.lost)
 		}
 	}
@@ -70,7 +70,7 @@ func TestLostMovesAreCountedAfterDestinationIsRestored(t *testing.T) {
 // first timeline.
 func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
-	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
+	shown := MoveHistory{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
 		ClosedAt: map[registry.Country]registry.Millis{"xa": 2}, Transfers: []registry.OpID{"undone", "final"}}
 
 	for name, test := range map[string]struct {
@@ -87,7 +87,7 @@ func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 		"another history of the same length":          {5, "forked", 5, 4, false},
 		"there was no restore":                        {0, "final", 5, 4, false},
 	} {
-		source := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
+		source := MoveHistory{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
 		source.Head = test.head
 		source.ClosedAt = map[registry.Country]registry.Millis{"xa": test.closedAt}
 		source.TimelineNumber = test.timeline
@@ -100,9 +100,9 @@ func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 
 // The passport had 3 entries in xa before it moved to xb, and xb says that it has returned to xa. But xa says that the passport
 // has moved away.
-func TestStalePointerIsDetectedAfterPassportReturns(t *testing.T) {
+func TestHistoryPredatesMoveFrom(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
-	source := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
+	source := MoveHistory{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 
 	for name, test := range map[string]struct {
 		count, timeline uint64
@@ -113,7 +113,7 @@ func TestStalePointerIsDetectedAfterPassportReturns(t *testing.T) {
 		"a restore has lost the return":     {3, 5, true},
 		"a shorter history after a restore": {2, 5, false},
 	} {
-		shown := History{Country: "xa", TimelineNumber: test.timeline, Openings: openings{"xa": {Count: test.count}}}
+		shown := MoveHistory{Country: "xa", TimelineNumber: test.timeline, Openings: openings{"xa": {Count: test.count}}}
 		if got := shown.PredatesMoveFrom(source); got != test.earlier {
 			t.Errorf("%s: got %t, want %t", name, got, test.earlier)
 		}

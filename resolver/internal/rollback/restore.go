@@ -28,8 +28,8 @@ type Facts struct {
 	LacksHistory bool // the proof has the record's count, but not its history
 }
 
-// Restored reports whether the registry was restored since the subject was last proved.
-func (f Facts) Restored() bool {
+// WasRegistryRestored reports whether the registry was restored since the subject was last proved.
+func (f Facts) WasRegistryRestored() bool {
 	return f.Known.Count > 0 && f.Known.TimelineNumber < f.Proved.TimelineNumber
 }
 
@@ -49,7 +49,7 @@ const (
 // lost a change.
 func Decide(f Facts) Verdict {
 	// A resolver that trusts a new log also accepts that log's policy and root zone version.
-	if !f.Restored() || f.Kind == Countrywide {
+	if !f.WasRegistryRestored() || f.Kind == Countrywide {
 		return Accept
 	}
 
@@ -92,7 +92,7 @@ func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repai
 		needs := mark.Check(record)
 		// Once a passport has returned to this country, its lost move abroad cannot be repeated. Check the passport against the
 		// later mark from the other country instead.
-		if !needs.IsEmpty() && mark.MoveSupersededBy(abroad) {
+		if !needs.IsEmpty() && mark.IsMoveSupersededBy(abroad) {
 			needs = abroad.Check(record)
 		}
 		all = cmp.Or(all, needs)
@@ -100,10 +100,10 @@ func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repai
 	return all
 }
 
-// MarkApplies reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
+// IsMarkApplicable reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
 // country applies even if this log was never restored, because a thief may have moved the passport here from a restored country.
-func MarkApplies(mark repair.Mark, timeline uint64) bool {
-	return mark.TimelineNumber < timeline || mark.IsForDestination()
+func IsMarkApplicable(mark repair.Mark, timeline uint64) bool {
+	return mark.TimelineNumber < timeline || mark.IsForDestinationCountry()
 }
 
 // NeedsMark reports whether the resolver must store a repair.Mark for a proved record.

@@ -12,7 +12,7 @@ func count(entries, timeline, iat uint64) HighWaterMark {
 	return HighWaterMark{merkle.Opening{Count: entries}, timeline, iat}
 }
 
-func TestHighWaterMergeRejectsRollback(t *testing.T) {
+func TestMergingHighWaterMarks(t *testing.T) {
 	known := count(3, 1, 100)
 	for name, test := range map[string]struct {
 		proved, want HighWaterMark
@@ -61,7 +61,7 @@ func mark(entries, timeline uint64) repair.Mark {
 	return repair.Mark{Opening: merkle.Opening{Count: entries}, TimelineNumber: timeline}
 }
 
-func TestStoredMarkIsCombinedWithHighWater(t *testing.T) {
+func TestRequiredMarks(t *testing.T) {
 	stored := mark(3, 1)
 	for name, test := range map[string]struct {
 		stored *repair.Mark
@@ -79,8 +79,8 @@ func TestStoredMarkIsCombinedWithHighWater(t *testing.T) {
 	}
 }
 
-func TestMarkAppliesAfterRestoreOrFromAnotherCountry(t *testing.T) {
-	abroad, _ := mark(3, 1).ForDestination()
+func TestRepairMarkApplicability(t *testing.T) {
+	abroad, _ := mark(3, 1).ForDestinationCountry()
 	for name, test := range map[string]struct {
 		mark     repair.Mark
 		timeline uint64
@@ -90,7 +90,7 @@ func TestMarkAppliesAfterRestoreOrFromAnotherCountry(t *testing.T) {
 		"a later log":              {mark(3, 1), 2, true},
 		"a first log, from abroad": {abroad, 0, true},
 	} {
-		if got := MarkApplies(test.mark, test.timeline); got != test.want {
+		if got := IsMarkApplicable(test.mark, test.timeline); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

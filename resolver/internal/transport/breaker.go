@@ -51,13 +51,13 @@ type Failure struct {
 	Began   time.Time // start of the fetch, by the breaker's clock
 }
 
-// Rejection is the error for a fetch that the breaker does not admit. Cause is the earlier failure.
-type Rejection struct {
+// BreakerRejectionError is the error for a fetch that the breaker does not admit. Cause is the earlier failure.
+type BreakerRejectionError struct {
 	Cause      error
 	RetryAfter time.Duration
 }
 
-func (r *Rejection) Error() string { return r.Cause.Error() }
+func (r *BreakerRejectionError) Error() string { return r.Cause.Error() }
 
 // outage is a cached failure with a backoff period, the pause, during which no request is sent.
 type outage struct {
@@ -100,8 +100,8 @@ func (b *Breaker) IsOpen() bool {
 	return b.country.pausedAt(b.now())
 }
 
-// IsDown reports whether a recent fetch has confirmed that the country is unreachable.
-func (b *Breaker) IsDown(scope any) bool {
+// IsCountryDown reports whether a recent fetch has confirmed that the country is unreachable.
+func (b *Breaker) IsCountryDown(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.scope == scope && b.country.continuesAt(b.probeStart())
@@ -170,7 +170,7 @@ func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 	}
 	for _, o := range []outage{b.records[record], b.country} {
 		if o.pausedAt(now) {
-			return nil, false, &Rejection{o.cause, b.retryAfter(record, now)}
+			return nil, false, &BreakerRejectionError{o.cause, b.retryAfter(record, now)}
 		}
 	}
 

@@ -90,14 +90,14 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 	})
 }
 
-func TestOnlySteadyTrafficShortensWaitForHungProbe(t *testing.T) {
+func TestWaitTimeWhenBreakerProbeHangs(t *testing.T) {
 	const deadline = 5 * time.Second
 	for name, c := range map[string]struct {
 		quiet     time.Duration // between the last rejection and the probe
 		meanwhile func(*Country)
 		waits     time.Duration
 	}{
-		"steady traffic":     {MinBackoff, func(*Country) {}, ProbeWait},
+		"steady traffic":     {MinBackoff, func(*Country) {}, SilentProbeTimeout},
 		"after a quiet time": {5 * time.Second, func(*Country) {}, deadline},
 		"the node responds":  {MinBackoff, func(c *Country) { c.Node("a").received(Ordinary) }, deadline},
 		"the breaker closes": {MinBackoff, func(c *Country) { c.Breaker.ReportSuccess("keys") }, deadline},
@@ -128,7 +128,7 @@ func TestOnlySteadyTrafficShortensWaitForHungProbe(t *testing.T) {
 	}
 }
 
-func TestBreakerStillExpectsFailureAfterUnreportedProbe(t *testing.T) {
+func TestBreakerAfterProbeEndsWithoutResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		breaker := NewCountry(time.Now).Breaker
 		for i := range BreakerThreshold {

@@ -57,7 +57,7 @@ func (c *Country) WithIdleTimeout(ctx context.Context, limit time.Duration, urls
 	for i, url := range urls {
 		all[i] = &c.Node(url).activity
 	}
-	return stall.WithTimeout(ctx, limit, all...)
+	return stall.WithIdleTimeout(ctx, limit, all...)
 }
 
 // ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
@@ -74,11 +74,11 @@ func (c *Country) ProbeIdleTime(scope any, urls []string) (silent time.Duration,
 	return silent, true
 }
 
-// ProbeWait is how long a caller waits for a silent probe that is expected to fail. If the outage has just ended, a distant node
+// SilentProbeTimeout is how long a caller waits for a silent probe that is expected to fail. If the outage has just ended, a distant node
 // can respond on a new connection in this time, and a nearby node can respond to the first duplicate request.
-const ProbeWait = shortestStall + 250*time.Millisecond
+const SilentProbeTimeout = shortestStall + 250*time.Millisecond
 
-// WithProbeTimeout returns a context that is cancelled after ProbeWait, if the breaker expects its probe to fail and these nodes
+// WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and these nodes
 // have sent nothing meanwhile.
 func (c *Country) WithProbeTimeout(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
 	if !c.Breaker.expectsFailure(scope) {
@@ -86,8 +86,8 @@ func (c *Country) WithProbeTimeout(ctx context.Context, scope any, urls []string
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
-	timer := time.AfterFunc(ProbeWait, func() {
-		responds := func(url string) bool { return c.Node(url).activity.IdleFor() < ProbeWait }
+	timer := time.AfterFunc(SilentProbeTimeout, func() {
+		responds := func(url string) bool { return c.Node(url).activity.IdleFor() < SilentProbeTimeout }
 		if c.Breaker.expectsFailure(scope) && !slices.ContainsFunc(urls, responds) {
 			cancel()
 		}

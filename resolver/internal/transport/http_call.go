@@ -87,7 +87,7 @@ func (t *httpCall) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	latency := time.Since(t.status().at)
 
 	fromNode := response.StatusCode < http.StatusInternalServerError // a 5xx response may come from a proxy
-	served := outbound.IsAPISuccess(response) || isFinalRefusal(response)
+	served := outbound.IsSuccessfulAPIResponse(response) || isFinalRefusal(response)
 	if !served {
 		t.fail()
 	}

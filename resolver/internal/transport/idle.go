@@ -26,7 +26,7 @@ type idleState struct {
 // early.
 func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
-	ctx, stopTimer := stall.WithTimeout(ctx, limit, request, &n.activity)
+	ctx, stopTimer := stall.WithIdleTimeout(ctx, limit, request, &n.activity)
 
 	return ctx, func() {
 		stopTimer()
@@ -36,7 +36,7 @@ func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request
 		if measures {
 			n.idle.measuring = false
 		}
-		if stall.Is(context.Cause(ctx)) {
+		if stall.IsStallError(context.Cause(ctx)) {
 			n.idle.lastTimeout = time.Now()
 		}
 	}

@@ -76,8 +76,8 @@ func (l *Limits) ReserveBulkResponse(limit int) bool { return addWithin(&l.group
 // ReleaseBulkResponses releases n reservations made by ReserveBulkResponse.
 func (l *Limits) ReleaseBulkResponses(n int) { l.groups.Add(-int64(n)) }
 
-// Idle reports whether all slots and reservations have been released.
-func (l *Limits) Idle() bool {
+// IsIdle reports whether all slots and reservations have been released.
+func (l *Limits) IsIdle() bool {
 	return len(l.slots)+len(l.long) == 0 && l.queued.Load() == 0 && l.groups.Load() == 0
 }
 

@@ -189,7 +189,7 @@ func (n *Node) noteResult(err error) {
 
 	n.lastResult = time.Now()
 	n.obstacle = nil
-	if outbound.DNSOrProxyFailure(err) != nil {
+	if outbound.ClassifyDNSOrProxyError(err) != nil {
 		n.obstacle = err
 	}
 }

@@ -87,7 +87,7 @@ func (l *endingLimit) RoundTrip(r *http.Request) (*http.Response, error) {
 	return l.before.RoundTrip(r)
 }
 
-func TestRetriesAreBoundedUnderRateLimitAndSucceedAfterIt(t *testing.T) {
+func TestRetriesAreBoundedWhileRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			requests = 100

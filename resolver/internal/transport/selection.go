@@ -43,7 +43,7 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attemp
 		return outcomes[i] != Failed
 	}
 
-	winner = stall.HedgeIf(ctx, len(urls), first, try, mayHedge)
+	winner = stall.HedgeIfAllowed(ctx, len(urls), first, try, mayHedge)
 	wonByChance := winner >= 0 && c.Node(urls[first]).isSlow(Ordinary) // among slow nodes, a hedge often wins
 	hedges.settle(winner == first || wonByChance)
 	if winner >= 0 && outcomes[winner] == Succeeded {

@@ -45,7 +45,7 @@ func (s HedgingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		panic(result.panicked)
 	}
 
-	if cause := context.Cause(ctx); result.err != nil && stall.Is(cause) && outbound.DNSOrProxyFailure(result.err) == nil {
+	if cause := context.Cause(ctx); result.err != nil && stall.IsStallError(cause) && outbound.ClassifyDNSOrProxyError(result.err) == nil {
 		return nil, cause
 	}
 	return result.response, result.err

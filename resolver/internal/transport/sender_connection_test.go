@@ -42,8 +42,8 @@ func TestHedgeUsesAnotherConnection(t *testing.T) {
 				return memnet.Dial(ctx, "tcp", address)
 			})
 		}
-		next := outbound.Failover(direct)
-		defer outbound.CloseIdle(next)
+		next := outbound.WrapWithFailover(direct)
+		defer outbound.CloseIdleConnections(next)
 
 		ctx, cancel := context.WithTimeout(t.Context(), 2*shortestStall)
 		defer cancel()

@@ -64,7 +64,7 @@ func send(node *Node, s *script) string {
 	return string(body)
 }
 
-func TestHedgedRequestReturnsFirstFinalResponse(t *testing.T) {
+func TestHedgedResponseSelection(t *testing.T) {
 	quick := reply{roundTrip, http.StatusOK}
 	slow := reply{2 * time.Second, http.StatusOK}
 	for name, c := range map[string]struct {
@@ -155,7 +155,7 @@ func TestHedgeDelayAdaptsToNodeLatency(t *testing.T) {
 	}
 }
 
-func TestHedgingLostRequestIsFreeUnlessNodeIsSlow(t *testing.T) {
+func TestHedgingAfterBudgetIsExhausted(t *testing.T) {
 	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
 		synctest.Test(t, func(t *testing.T) {
 			node := usually(latency)
@@ -248,7 +248,7 @@ func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 
 // A lost long-poll request is hedged before a server's deadline would pass. If the request is not lost and the node is only
 // waiting, it is hedged at most once in that time, and only while the budget lasts.
-func TestLongPollIsHedgedAtMostOnceWithinBudget(t *testing.T) {
+func TestLongPollHedging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := usually(roundTrip)
 		succeeds := func(s *script) bool {

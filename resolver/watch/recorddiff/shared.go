@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// SharedFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
+// SharedResultsFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
 // next. The Store of such a list is named after the list's identifiers, and so starts empty whenever they change.
 //
 // Each list still needs its own Store: two jobs with different lists must both report a change to a customer who is on both
 // lists. Such jobs may run concurrently, so the shared file is open only during a call. If the path is empty, nothing is stored.
-type SharedFile string
+type SharedResultsFile string
 
-func (path SharedFile) use(do func(*Store) error) error {
+func (path SharedResultsFile) use(do func(*Store) error) error {
 	if path == "" {
 		return nil
 	}
@@ -29,9 +29,9 @@ func (path SharedFile) use(do func(*Store) error) error {
 	return errors.Join(err, s.Close())
 }
 
-// LoadLast returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, so that it cannot
+// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, so that it cannot
 // return a result that another job has fetched after them.
-func (path SharedFile) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error) {
+func (path SharedResultsFile) LoadLastFacts(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {
 		for _, id := range ids {
@@ -49,7 +49,7 @@ func (path SharedFile) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error
 }
 
 // Save stores lookup results in the shared file. Call it after their changes were reported.
-func (path SharedFile) Save(answers []Observation) error {
+func (path SharedResultsFile) Save(answers []Observation) error {
 	return path.use(func(s *Store) error {
 		return s.Update(answers, func(int, bool, []Change) error { return nil })
 	})

@@ -95,7 +95,7 @@ type Observation struct {
 	ID    registry.ID
 	Facts Facts
 
-	// Shared is the last result that any version of the list has stored, or nil: see SharedFile.
+	// Shared is the last result that any version of the list has stored, or nil: see SharedResultsFile.
 	Shared Facts
 }
 

@@ -66,9 +66,9 @@ func newSite(b *testing.B) *site {
 	// Raise the quotas, so that several years' worth of changes can be submitted at once.
 	s.Run("cluster init --dir cluster --country %s --node n1=%s,%s --per-hour 1000 --per-day 1000 --set min-free=32MiB",
 		country, s.FreeAddressOn("127.0.0.1"), node)
-	s.Start("node", "serve --config cluster/n1/node.yaml --admin off")
+	s.StartServer("node", "serve --config cluster/n1/node.yaml --admin off")
 	s.AwaitText(s.node+"/readyz", "")
-	s.Start("resolver", "resolver --data resolver --min-free 32MiB --listen %s --trust cluster/trust.txt --registry %s",
+	s.StartServer("resolver", "resolver --data resolver --min-free 32MiB --listen %s --trust cluster/trust.txt --registry %s",
 		resolver, s.node)
 	s.AwaitText(s.resolver+"/readyz", "")
 

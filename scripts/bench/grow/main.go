@@ -119,7 +119,7 @@ func (w *writer) create(numbers []int) error {
 	commands := make([]state.Command, perEntry)
 	for chunk := range slices.Chunk(numbers, perEntry) {
 		for i, number := range chunk {
-			commands[i] = state.Command{Type: state.OperationCommand, Bytes: w.people.Passport(number).UnsignedCreate()}
+			commands[i] = state.Command{Type: state.OperationCommand, Bytes: w.people.Passport(number).NewUnsignedCreateOperation()}
 		}
 		results, err := w.apply(commands[:len(chunk)]...)
 		if err != nil {
@@ -150,8 +150,8 @@ func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Siz
 // apply applies the commands as one Raft entry. It fails if any command is rejected.
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	batch := state.Batch{Time: w.time, Commands: commands}
-	_, _ = rand.Read(batch.Seed[:])             // never fails
-	data, err := w.state.EncodeAndCache(&batch) // the store skips signature checks for entries that it encoded
+	_, _ = rand.Read(batch.Seed[:])                  // never fails
+	data, err := w.state.EncodeAndCacheBatch(&batch) // the store skips signature checks for entries that it encoded
 	if err != nil {
 		return nil, err
 	}

@@ -121,7 +121,7 @@ const auditorKey = "--key auditor.pem --name auditor.example"
 
 // writeTrust creates the auditor's key, and a trust file that requires the cosignature of the auditor at address.
 func (c *auditedCountry) writeTrust(address string) {
-	c.NewKeys("auditor")
+	c.CreateKeyFiles("auditor")
 	_, afterLog, _ := strings.Cut("\n"+c.Run("trust --retry 1m --registry %s", c.node.URL()), "\nlog ")
 
 	text := fmt.Sprintf("log %s\nwitness auditor %s http://%s\nquorum auditor",
@@ -151,7 +151,7 @@ func (c *auditedCountry) verify(id registry.ID) (time.Time, error) {
 
 // awaitProofAfter waits until the auditor has cosigned a seal that is newer than t.
 func (c *auditedCountry) awaitProofAfter(t time.Time) {
-	testkit.RetryWithin(c.T, 2*time.Hour, func() error {
+	testkit.RetryUntilOKWithin(c.T, 2*time.Hour, func() error {
 		select {
 		case <-c.auditor.Done():
 			c.T.Fatal(c.auditor.Describe())

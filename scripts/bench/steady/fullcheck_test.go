@@ -77,7 +77,7 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 	change := func(i int) []byte {
 		passport := people.Passport(i)
 		ids[i] = string(registry.NewID(people.Country, registry.OpIDOf(passport.Hash())))
-		return passport.ReplaceGrantKey()
+		return passport.NewReplaceGrantKeyOperation()
 	}
 
 	// Batches can be reordered, so submit the last change on its own. Its proof then shows that all changes are published.

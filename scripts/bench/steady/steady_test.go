@@ -134,7 +134,7 @@ func (r *run) createSeries() (total measure.Cost, err error) {
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count
-	c, err := r.node.MeasureBatchWrites(count, func(i int) []byte { return r.grown.Passport(i * distance).ReplaceGrantKey() })
+	c, err := r.node.MeasureBatchWrites(count, func(i int) []byte { return r.grown.Passport(i * distance).NewReplaceGrantKeyOperation() })
 	if err != nil {
 		return err
 	}

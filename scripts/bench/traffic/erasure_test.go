@@ -75,7 +75,7 @@ func (r *run) erasure() error {
 // removeStrands removes strands from passports that are spread over the whole state.
 func (r *run) removeStrands() error {
 	count := min(removals, r.grown.Size/2)
-	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).RemoveStrand() })
+	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).NewRemoveStrandOperation() })
 }
 
 // scrubNow runs an erasure scrub, and checks that no erasure is pending afterwards.

@@ -14,8 +14,8 @@ func (r *run) singleWrites() error {
 		return fmt.Errorf("%d grown passports are too few for this duration: raise -n, or lower -d", r.grown.Size)
 	}
 
-	c, err := r.node.CostOf(count, func() error {
-		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).ReplaceGrantKey() })
+	c, err := r.node.MeasureCost(count, func() error {
+		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).NewReplaceGrantKeyOperation() })
 	})
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func (r *run) growth() error {
 	r.node.Start()
 
 	count := r.grown.Size/9 + 1
-	if _, err := r.node.MeasureBatchWrites(count, func(i int) []byte { return r.grown.Passport(i).ReplaceGrantKey() }); err != nil {
+	if _, err := r.node.MeasureBatchWrites(count, func(i int) []byte { return r.grown.Passport(i).NewReplaceGrantKeyOperation() }); err != nil {
 		return err
 	}
 	after, err := r.compactedBytes()

@@ -96,11 +96,11 @@ func TestUnhealthyNode(t *testing.T) {
 // parseKinds parses the value of -faults.
 func parseKinds(list string) (kinds []nemesis.Kind, _ error) {
 	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
-		i := slices.IndexFunc(nemesis.Kinds(), func(k nemesis.Kind) bool { return kindName(k) == name })
+		i := slices.IndexFunc(nemesis.FaultKinds(), func(k nemesis.Kind) bool { return kindName(k) == name })
 		if i < 0 {
 			return nil, fmt.Errorf("-faults %q: expected some of %s", name, kindNames())
 		}
-		kinds = append(kinds, nemesis.Kinds()[i])
+		kinds = append(kinds, nemesis.FaultKinds()[i])
 	}
 	return kinds, nil
 }
@@ -109,7 +109,7 @@ func kindName(k nemesis.Kind) string { return strings.ReplaceAll(string(k), " ",
 
 func kindNames() string {
 	var names []string
-	for _, k := range nemesis.Kinds() {
+	for _, k := range nemesis.FaultKinds() {
 		names = append(names, kindName(k))
 	}
 	return strings.Join(names, ", ")
@@ -126,7 +126,7 @@ func TestUnknownFaultNameIsRejected(t *testing.T) {
 }
 
 // A run fails if it finds a violation, and also if it did too little to prove anything.
-func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
+func TestPassCriteria(t *testing.T) {
 	// A one-minute run needs 300 acknowledged operations. The check may time out for at most 1% of the passports.
 	tests := []struct {
 		violations, acknowledged, subjects, undecided int

@@ -20,7 +20,7 @@ type checker struct {
 
 	mu           sync.Mutex
 	subjects     []*history.PassportHistory
-	ledger       history.PositionChecker
+	ledger       history.LogPositionChecker
 	violations   []history.Violation
 	hasViolation map[*history.PassportHistory]bool
 	undecided    int

@@ -119,7 +119,7 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 // prove a write. It returns an error if either wait times out.
 func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
-	err := testkit.Poll(ctx, unhealthyTimeout, testkit.Condition("a fit node leads", func() bool {
+	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ErrorUnless("a fit node leads", func() bool {
 		leader, _ := t.fleet.Leader(ctx)
 		return s.MayLead || leader != nil && leader != unhealthy
 	}))
@@ -132,7 +132,7 @@ func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node
 
 func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Target, error) {
 	p := nemesis.Target{Fleet: t.fleet, Leads: leads}
-	err := testkit.Poll(ctx, unhealthyTimeout, testkit.Condition("a leader", func() bool {
+	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ErrorUnless("a leader", func() bool {
 		p.Node, _ = t.fleet.Leader(ctx)
 		return p.Node != nil
 	}))

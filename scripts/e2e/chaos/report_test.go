@@ -20,7 +20,7 @@ import (
 // report prints the summary.
 func (t *trial) report() error {
 	violations, subjects, undecided := t.checker.found()
-	counts := t.load.Counts()
+	counts := t.load.Stats()
 	acknowledged := t.checker.acknowledged()
 	done := t.nemesis.InjectedCounts()
 
@@ -85,7 +85,7 @@ func (t *trial) wanted() []nemesis.Kind {
 	if t.kinds != nil {
 		return t.kinds
 	}
-	return nemesis.SupportedKinds(t.fleet)
+	return nemesis.SupportedFaultKinds(t.fleet)
 }
 
 // verdict returns an error if the run found a violation, or did too little work to be conclusive.

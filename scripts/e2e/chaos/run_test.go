@@ -105,7 +105,7 @@ func (t *trial) bootstrap(ctx context.Context) error {
 	}
 
 	r := t.fleet.Replica()
-	if _, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "join", "--replica", r.Name+"="+r.Address); err != nil {
+	if _, err := t.fleet.RunClusterCommand(ctx, t.fleet.Nodes()[0], "join", "--replica", r.Name+"="+r.Address); err != nil {
 		return err
 	}
 	return t.fleet.WaitHealthy(ctx)
@@ -129,7 +129,7 @@ func (t *trial) runLoadAndFaults(ctx context.Context) error {
 	t.load = load.New(load.Config{Country: fleet.Country, Nodes: nodes, Desks: *desks, Rate: t.rate, Seed: *seed, Start: t.began,
 		Done: t.checker.take, Violation: t.checker.add})
 	t.nemesis = nemesis.New(nemesis.Config{Fleet: t.fleet, Seed: *seed, Kinds: t.kinds, Log: t.log, Violation: t.checker.add,
-		Acknowledged: func() int { return t.load.Counts().Acknowledged }})
+		Acknowledged: func() int { return t.load.Stats().Acknowledged }})
 
 	working, rest := context.WithCancel(context.WithoutCancel(ctx))
 	defer rest()
@@ -180,7 +180,7 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 		if !timeutil.Sleep(ctx, wait) {
 			return
 		}
-		t.nemesis.LimitPerKind(t.minFaults)
+		t.nemesis.SetMaxFaultsPerKind(t.minFaults)
 		done := t.nemesis.InjectedCounts()
 		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
 			return
@@ -191,7 +191,7 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 // inspect compares the nodes with each other, and with the writes that they acknowledged. Call it after the clients and faults
 // have stopped.
 func (t *trial) inspect(ctx context.Context) error {
-	out, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "check", "--full")
+	out, err := t.fleet.RunClusterCommand(ctx, t.fleet.Nodes()[0], "check", "--full")
 	t.log.Info("check", "output", out)
 	if err != nil {
 		t.checker.add(history.Violation{Kind: history.StatesDiffer, Detail: err.Error()})
@@ -199,7 +199,7 @@ func (t *trial) inspect(ctx context.Context) error {
 		t.checker.add(history.Violation{Kind: history.StatesDiffer, Detail: "not all nodes were compared: " + out})
 	}
 
-	if err := t.load.Audit(ctx, t.checker.subjects); err != nil {
+	if err := t.load.CheckAcknowledgedWrites(ctx, t.checker.subjects); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

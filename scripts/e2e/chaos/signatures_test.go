@@ -23,7 +23,7 @@ import (
 func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := sitetest.New(t)
-	s.Program = proc.Binary(t, "chaos")
+	s.Program = proc.DcannBinaryPath(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
 	urls := s.InitCluster("xa", 5)
 	for i := range urls {
@@ -63,7 +63,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	}{{"damage", registry.Update}, {"forge", registry.Update}, {"forge", registry.Deactivate}} {
 		leader := len(honest)
 		name := fmt.Sprintf("n%d", leader)
-		s.Await(func() error { return s.EnsureLeader(name) })
+		s.Await(func() error { return s.CheckLeaderOrRequestTransfer(name) })
 
 		op := sign(registry.Content{Act: fault.act, ID: passport.ID, Prev: passport.Name, Seq: 1}, testkit.Key())
 		s.WriteFile("spoil", fault.mode+" "+string(op.Bytes()))

@@ -45,7 +45,7 @@ func (t *trial) watch(ctx context.Context) {
 }
 
 func (t *trial) progress() string {
-	counts := t.load.Counts()
+	counts := t.load.Stats()
 	violations, subjects, _ := t.checker.found()
 	faults := 0
 	for _, n := range t.nemesis.InjectedCounts() {

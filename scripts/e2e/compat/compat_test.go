@@ -29,7 +29,7 @@ type version struct {
 // names it.
 func TestRemovalsHaveUpgradeSteps(t *testing.T) {
 	before := previousVersion(t)
-	after := version{name: "today", tree: e2e.Root(), program: proc.Binary(t)}
+	after := version{name: "today", tree: e2e.Root(), program: proc.DcannBinaryPath(t)}
 	changelog := e2e.ReadFile(t, "CHANGELOG.md")
 
 	for name, findRemovals := range map[string]func(t *testing.T, before, after version) []item{
@@ -60,8 +60,8 @@ func comparing(read func(*testing.T, version) surface) func(t *testing.T, before
 }
 
 func previousVersion(t *testing.T) version {
-	release := released.Last()
-	tree, err := release.Tree(t.Context())
+	release := released.Latest()
+	tree, err := release.SourceDir(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 	p := proc.Start(u.t, cmd)
 
 	var note []string
-	err := p.Await(ctx, func() error {
+	err := p.AwaitCondition(ctx, func() error {
 		if note = loginNote.FindStringSubmatch(p.Log()); note == nil {
 			return errors.New("it prints no address to log in at")
 		}

@@ -96,7 +96,7 @@ func (o *operator) awaitInBucket(prefix, text string) {
 	client := o.bucket()
 	key := o.backupKey()
 
-	testkit.RetryWithin(o.t, 2*testkit.WaitTimeout, func() error {
+	testkit.RetryUntilOKWithin(o.t, 2*testkit.WaitTimeout, func() error {
 		content, err := o.decryptObjects(client, key, prefix)
 		if err == nil && !strings.Contains(content, text) {
 			return fmt.Errorf("no object %s… has the text %q", prefix, text)

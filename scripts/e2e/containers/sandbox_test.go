@@ -44,7 +44,7 @@ var buildRelease = sync.OnceValues(func() (string, error) {
 // the last commit.
 func rerunInSandbox(t *testing.T, e engine) {
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 
 	release, err := buildRelease()
 	if err != nil {

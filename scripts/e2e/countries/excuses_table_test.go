@@ -36,7 +36,7 @@ func situationWith(e ...excuse) situation {
 // The passport lives in xb. In each case, the resolver returns an error some seconds after it last verified the passport, and the
 // want field says whether that error is acceptable. An outage alone never excuses an error, because the resolver can serve its
 // cached response.
-func TestOnlyMatchingFaultExcusesFailedLookup(t *testing.T) {
+func TestHarnessClassifiesFailedLookups(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
@@ -118,7 +118,7 @@ func TestOnlyMatchingFaultExcusesFailedLookup(t *testing.T) {
 
 // The passport lives in xb, and its strand's provider in xc. The strand was last verified 10 seconds ago, so an excuse that ended
 // 20 seconds ago does not apply.
-func TestOnlyFaultInProvidersCountryExcusesWithheldStrand(t *testing.T) {
+func TestHarnessClassifiesWithheldStrands(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		state situation
@@ -147,7 +147,7 @@ func TestOnlyFaultInProvidersCountryExcusesWithheldStrand(t *testing.T) {
 // The resolver may withhold a strand without an excuse in only one case: an outage began after it verified a changed passport,
 // but before it verified the provider (in xb). In the table, "whole" is the last complete response, and "got" is the response
 // under test.
-func TestOnlyUpdateOrMoveExcusesPartialResponse(t *testing.T) {
+func TestHarnessClassifiesPartialResponses(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
 	from := func(origin string, seq uint64, stale bool) answer {
@@ -174,7 +174,7 @@ func TestOnlyUpdateOrMoveExcusesPartialResponse(t *testing.T) {
 
 // A gate rejects a read for a passport in xb. An excuse still applies for about 20 seconds after it ends, or about 90 if the
 // reason is CountryUnreachable. There is no such grace period after a gate outage.
-func TestOnlyMatchingFaultExcusesRejectedRead(t *testing.T) {
+func TestHarnessClassifiesRejectedReads(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		state  situation
@@ -241,7 +241,7 @@ func TestHarnessStopsToleratingErrorsAfterFaultEnds(t *testing.T) {
 	}
 }
 
-func TestFollowerOutageExcusesOnlyChangedPassports(t *testing.T) {
+func TestHarnessClassifiesErrorsOfLogFollowingResolver(t *testing.T) {
 	t.Parallel()
 	state := situationWith()
 	state.history[1].Seq = 1

@@ -45,7 +45,7 @@ const class = "PurchasesAndSpendingHabit"
 
 func newRun(t *testing.T, program, bucket string) *run {
 	s := sitetest.NewWithDefaultSettings(t, program)
-	s.KeepLogs()
+	s.EnableLogFiles()
 	s.Env = append(s.Env, "DCANN_WALLET="+s.Path("operator"), "DCANN_ALLOW_PRIVATE=true",
 		"AWS_ENDPOINT_URL="+bucket, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
 	return &run{t: t, site: s, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
@@ -72,7 +72,7 @@ func (r *run) open() {
 	r.database = r.newVault("database", 2, "--store "+pair.URL+" --bucket s3://vault/"+prefix)
 	r.database.pair = pair
 	r.database.blobs = r.bucket(prefix)
-	server := pick(r, []func(testing.TB) string{storagetest.NginxWebDAV, storagetest.ApacheWebDAV, storagetest.RcloneWebDAV})
+	server := pick(r, []func(testing.TB) string{storagetest.StartNginxWebDAV, storagetest.StartApacheWebDAV, storagetest.StartRcloneWebDAV})
 	r.webdav = r.newVault("webdav", 1, "--upstream "+server(r.t))
 
 	r.do("laptop", "wallet init --sheet sheet.txt")

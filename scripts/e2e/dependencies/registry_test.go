@@ -45,7 +45,7 @@ func restoredRegistry(t *testing.T) fault {
 		s.expectTrustFileError(trust)
 
 		s.WriteFile("trust.txt", trust)
-		testkit.RetryWithin(t, reactionLimit, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
+		testkit.RetryUntilOKWithin(t, reactionLimit, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
 	}
 	return f
 }

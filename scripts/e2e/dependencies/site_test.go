@@ -29,7 +29,7 @@ func newSite(t testing.TB) *site {
 // serve starts a server, and waits until /readyz at address is 200.
 func (s *site) serve(address, format string, args ...any) {
 	s.T.Helper()
-	s.Start(address, format, args...)
+	s.StartServer(address, format, args...)
 	s.AwaitText("http://"+address+"/readyz", "")
 }
 

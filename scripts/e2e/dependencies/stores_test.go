@@ -14,21 +14,21 @@ import (
 
 // readOnlyDatabase makes the database read-only, as a managed PostgreSQL does when its disk is nearly full.
 func readOnlyDatabase(t *testing.T) fault {
-	database := storagetest.Postgres(t)(t)
+	database := storagetest.StartPostgres(t)(t)
 	s := newSite(t)
 	s.startRegistry()
 
 	f := s.startGate("--store " + database)
-	f.inject = func() { storagetest.SetParameter(t, database, "default_transaction_read_only", "on") }
+	f.inject = func() { storagetest.SetPostgresParameter(t, database, "default_transaction_read_only", "on") }
 	f.cause = `(?s)^503 .*read-only.*disk is nearly full`
-	f.repair = func() { storagetest.SetParameter(t, database, "default_transaction_read_only", "off") }
+	f.repair = func() { storagetest.SetPostgresParameter(t, database, "default_transaction_read_only", "off") }
 	return f
 }
 
 // changedPassword changes the gate's password in the database. The repair updates the gate's password file.
 func changedPassword(t *testing.T) fault {
 	const next = "the-next-password"
-	database := storagetest.Postgres(t)(t)
+	database := storagetest.StartPostgres(t)(t)
 	s := newSite(t)
 	s.startRegistry()
 	s.WriteFile("pgpass", "*:*:*:gate:"+storagetest.Password)

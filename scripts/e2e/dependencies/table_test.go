@@ -48,7 +48,7 @@ type fault struct {
 // The cases run sequentially, since some change the environment or the DNS resolver.
 func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
 	testkit.SkipIfShort(t)
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	for _, row := range table {
 		t.Run(row.name, func(t *testing.T) { row.start(t).check(t) })
 	}
@@ -71,7 +71,7 @@ func (f fault) check(t *testing.T) {
 	f.inject()
 	began := time.Now()
 	var report string
-	testkit.RetryWithin(t, reactionLimit, func() error {
+	testkit.RetryUntilOKWithin(t, reactionLimit, func() error {
 		report = f.health()
 		if !cause.MatchString(report) {
 			return fmt.Errorf("health says %q: expected %q", report, f.cause)
@@ -82,6 +82,6 @@ func (f fault) check(t *testing.T) {
 
 	f.repair()
 	began = time.Now()
-	testkit.RetryWithin(t, reactionLimit, healthy)
+	testkit.RetryUntilOKWithin(t, reactionLimit, healthy)
 	t.Logf("works after %.1f s", time.Since(began).Seconds())
 }

@@ -45,7 +45,7 @@ func TestAlertsFireForNodeWarningAndSplitBrain(t *testing.T) {
 	dcann(setup)
 	dcann("cluster renew --dir D --days 7")
 	nodes := []*proc.Process{serve("n1"), serve("n2"), serve("n3")}
-	p := startPrometheus(t, dir, testkit.LoopbackHost(), []object{{"job_name": "dcann", "static_configs": []object{{"targets": targets}}}})
+	p := startPrometheus(t, dir, testkit.RandomLoopbackIP(), []object{{"job_name": "dcann", "static_configs": []object{{"targets": targets}}}})
 
 	// DcannNoWitnesses is expected, and shows that the rules have been evaluated.
 	const unexpected = `ALERTS{alertname=~"DcannWarning|DcannSplitBrain|DcannCertificateExpires"}`

@@ -85,7 +85,7 @@ func start(t *testing.T, cmd *exec.Cmd) {
 // until repeats a step until it succeeds. It gives up at once if the test has failed.
 func until(t *testing.T, step func() error) {
 	t.Helper()
-	testkit.RetryWithin(t, 3*time.Minute, func() error {
+	testkit.RetryUntilOKWithin(t, 3*time.Minute, func() error {
 		err := step()
 		if err != nil && t.Failed() {
 			t.Fatal(err)

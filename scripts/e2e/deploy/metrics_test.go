@@ -26,7 +26,7 @@ type prometheus string
 // watchPrograms starts one server of each kind, and a Prometheus that scrapes them and evaluates the shipped rules.
 func watchPrograms(t *testing.T) prometheus {
 	check(t, build())
-	dir, host := shortTempDir(t), testkit.LoopbackHost()
+	dir, host := shortTempDir(t), testkit.RandomLoopbackIP()
 	script, err := filepath.Abs("testdata/programs.sh")
 	check(t, err)
 	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // the test performs no login

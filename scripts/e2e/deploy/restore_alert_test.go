@@ -28,7 +28,7 @@ func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 	check(t, build())
 	endpoint := storagetest.MinIO(t)
 	dir := shortTempDir(t)
-	host := testkit.LoopbackHost()
+	host := testkit.RandomLoopbackIP()
 	dcann := func(line string) string { return run(t, dir, strings.Fields("dcann "+line)...) }
 
 	//lint:ignore SA1019 X25519 keys are supported
@@ -79,7 +79,7 @@ func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 
 	// Simulate stopped backups: no new change file reaches the bucket.
 	stopped := time.Now()
-	until(t, testkit.Condition("the last change file is too old", func() bool { return time.Since(stopped) > 2*time.Second }))
+	until(t, testkit.ErrorUnless("the last change file is too old", func() bool { return time.Since(stopped) > 2*time.Second }))
 	expectAlert(testRestore("2s"), "backup timers run")
 	expectQuiet()
 

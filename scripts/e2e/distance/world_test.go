@@ -61,7 +61,7 @@ type World struct {
 // when t ends.
 func Run(t testing.TB, program string, config Config, play func(*World)) {
 	t.Helper()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	sitetest.RunScenario(t, program, func(d *sitetest.Scenario) {
 		d.CommandTimeout = time.Hour // a benchmark's audit or watch is one command
 		w := &World{Scenario: d, config: config}

@@ -33,7 +33,7 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 
 	dcann := func(words string, more ...string) string {
 		t.Helper()
-		return strings.TrimSpace(e2e.Run(t, dir, env, proc.Binary(t), append(strings.Fields(words), more...)...))
+		return strings.TrimSpace(e2e.Run(t, dir, env, proc.DcannBinaryPath(t), append(strings.Fields(words), more...)...))
 	}
 
 	save := func(name, text string) {
@@ -83,7 +83,7 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 
 	// Run the script that tests the attestor and its links.
 	key := filepath.Join(dir, "ed.pem")
-	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.Binary(t), node, bank, domain, key, shop, key))
+	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.DcannBinaryPath(t), node, bank, domain, key, shop, key))
 
 	// The Python libraries come from Debian, so they need Debian's Python interpreter. They verify their grants after oauth.mjs
 	// has retired the key.
@@ -96,7 +96,7 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 		answered = append(answered, []string{signer, request, dcann("grant approve --yes", request)})
 	}
 
-	t.Log(e2e.Run(t, modules, env, "node", "oauth.mjs", proc.Binary(t), node, shop,
+	t.Log(e2e.Run(t, modules, env, "node", "oauth.mjs", proc.DcannBinaryPath(t), node, shop,
 		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
 	for _, args := range answered {
 		if got := python(args...); got != "token_with_pyjwt sailing\ntoken_with_authlib sailing" {

@@ -25,7 +25,7 @@ func TestThirdPartyDIDAndJOSEToolsWorkWithNode(t *testing.T) {
 	modules := installModules(t)
 
 	// tuf.mjs checks the root zone, and needs no node.
-	t.Log(e2e.Run(t, modules, nil, "node", "tuf.mjs", proc.Binary(t)))
+	t.Log(e2e.Run(t, modules, nil, "node", "tuf.mjs", proc.DcannBinaryPath(t)))
 	url, data := e2e.StartNode(t)
 
 	var made struct {
@@ -42,7 +42,7 @@ func TestThirdPartyDIDAndJOSEToolsWorkWithNode(t *testing.T) {
 	}
 
 	// Activate the provider: the registry withholds an inactive provider's endpoint, and the clients below expect DID services.
-	e2e.Run(t, "", nil, proc.Binary(t), "--registry", url, "org", "status",
+	e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "--registry", url, "org", "status",
 		"--accreditation-key", filepath.Join(data, "accreditation.pem"), "--status", "active", made.Provider)
 	ids := []string{made.Provider}
 	for _, p := range made.Passports {
@@ -64,7 +64,7 @@ func TestTesseraVerifiesNodeLog(t *testing.T) {
 
 	url, data := e2e.StartNode(t)
 	dcann := func(args ...string) string {
-		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
+		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.DcannBinaryPath(t), args...)
 	}
 
 	// Tessera checks the log before and after 700 passports are added. The second run also checks consistency with the first

@@ -27,12 +27,12 @@ func checkWitnessCosignsTessera(t *testing.T, tessera string) {
 		t.Fatal(err)
 	}
 
-	e2e.Run(t, dir, nil, proc.Binary(t), "key", "new", "--out", "w.pem")
+	e2e.Run(t, dir, nil, proc.DcannBinaryPath(t), "key", "new", "--out", "w.pem")
 
 	// Each round appends 300 entries to the same log.
 	for _, size := range []string{"300", "600"} {
 		t.Run(size, func(t *testing.T) {
-			witness := proc.Start(t, e2e.Command(dir, nil, proc.Binary(t), "witness", "--http", "127.0.0.1:0",
+			witness := proc.Start(t, e2e.Command(dir, nil, proc.DcannBinaryPath(t), "witness", "--http", "127.0.0.1:0",
 				"--trust", "logs.txt", "--data", "w", "--key", "w.pem", "--name", "witness.example"))
 			ready := e2e.AwaitLog(t, witness, `msg=ready http=(\S+) key="?([^"\s]+)`)
 			url := ready[1]

@@ -89,7 +89,7 @@ func TestJavaScriptClientAgainstNode(t *testing.T) {
 	if err := os.WriteFile(file, []byte(made.Policy.Text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	e2e.Run(t, "", nil, proc.Binary(t), "policy", "show", file)
+	e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "policy", "show", file)
 
 	// The example in the package's README runs too.
 	readme, err := os.ReadFile("registry/client/js/README.md")

@@ -71,7 +71,7 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	})
 
 	var proxy faultproxy.Proxy
-	vault.Serve(proxy.Handler(vault.Gate))
+	vault.SetHandler(proxy.Handler(vault.Gate))
 	node, _ := e2e.StartNode(t)
 	front := http.NewServeMux()
 	toNode := proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
@@ -85,12 +85,12 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 		_ = json.MarshalWrite(response, faultproxy.Faults)
 	})
 	front.HandleFunc("/proxy/set/{fault}/{skip}", func(response http.ResponseWriter, r *http.Request) {
-		proxy.Set(faultproxy.Rule{Fault: faultproxy.FaultByName(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
+		proxy.SetRule(faultproxy.Rule{Fault: faultproxy.FaultByName(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
 		_ = json.MarshalWrite(response, true)
 	})
 
 	front.HandleFunc("/proxy/clear", func(response http.ResponseWriter, _ *http.Request) {
-		_, hit := proxy.Clear()
+		_, hit := proxy.ClearRule()
 		_ = json.MarshalWrite(response, hit)
 	})
 

@@ -23,7 +23,7 @@ import (
 
 // The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256
 // pairs of secret=key, enough that some of the derived numbers begin with a zero byte.
-func TestGrantKeyIsDerivedAsInGo(t *testing.T) {
+func TestBrowserWalletDerivesSameGrantKeyAsGo(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	documented := deriveGrantKey(bytes.Repeat([]byte{7}, 32))

@@ -32,7 +32,7 @@ func TestJavaScriptHolderIsCompatibleWithGoWallet(t *testing.T) {
 	testkit.ToolPath(t, "node")
 	url, _ := e2e.StartNode(t)
 	dir := t.TempDir()
-	e2e.Run(t, dir, nil, proc.Binary(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
+	e2e.Run(t, dir, nil, proc.DcannBinaryPath(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
 	sheet, err := os.ReadFile(filepath.Join(dir, "sheet.txt"))
 	if err != nil {
 		t.Fatal(err)

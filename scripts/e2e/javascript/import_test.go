@@ -23,8 +23,8 @@ func TestImporterReadsIntactAndDamagedExports(t *testing.T) {
 	}
 }
 
-// TestRandomLayoutsImportCorrectlyWithStableIDs checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
-func TestRandomLayoutsImportCorrectlyWithStableIDs(t *testing.T) {
+// TestImporterOnRandomlyGeneratedExports checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
+func TestImporterOnRandomlyGeneratedExports(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	earlier := t.TempDir()

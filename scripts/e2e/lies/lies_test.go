@@ -34,7 +34,7 @@ type lie struct {
 
 	// tell returns the dishonest view of the registry. If the lie builds on honest history, it first publishes that with
 	// stage.honest.
-	tell func(s *stage, r *rogue.Registry) rogue.View
+	tell func(s *stage, r *rogue.Registry) rogue.Snapshot
 
 	// secret means that the lie is shown only to the newcomer, whose trust file then requires no cosignature.
 	secret bool
@@ -63,7 +63,7 @@ const noQuorum = `expected the quorum "both"`
 var lies = []lie{
 	{
 		name: "nothing: an honest registry, for comparison",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			s.honest(r)
 			r.UpdateAlice()
 			return r.Seal()
@@ -71,7 +71,7 @@ var lies = []lie{
 	},
 	{
 		name: "two checkpoints of one size",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			other := r.Fork()
 			r.SetAcceptance(false)
 			s.honest(r)
@@ -83,7 +83,7 @@ var lies = []lie{
 	},
 	{
 		name: "a checkpoint that shrinks",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			earlier := r.Fork()
 			r.SetAcceptance(false)
 			s.honest(r)
@@ -94,10 +94,10 @@ var lies = []lie{
 	},
 	{
 		name: "a wrong map root under a right log",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			s.honest(r)
 			unlogged := r.Fork()
-			unlogged.MoveVault("https://thief.example/")
+			unlogged.SetVaultEndpoint("https://thief.example/")
 			r.ReplaceMap(unlogged)
 			return r.Seal()
 		},
@@ -106,7 +106,7 @@ var lies = []lie{
 	},
 	{
 		name: "a hidden withdrawal",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			accepted := r.Fork()
 			r.SetAcceptance(false)
 			s.honest(r)
@@ -119,7 +119,7 @@ var lies = []lie{
 	},
 	{
 		name: "a clock that runs slow",
-		tell: func(_ *stage, r *rogue.Registry) rogue.View {
+		tell: func(_ *stage, r *rogue.Registry) rogue.Snapshot {
 			r.Skew = -time.Hour
 			r.UpdateAlice()
 			return r.Seal()
@@ -129,7 +129,7 @@ var lies = []lie{
 	},
 	{
 		name: "a clock that runs fast",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			s.honest(r)
 			r.DeactivateAlice()
 			r.Skew = 73 * time.Hour // so that the deactivation seems final
@@ -141,7 +141,7 @@ var lies = []lie{
 	},
 	{
 		name: "an erase without deactivation",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			r.UpdateAlice()
 			s.honest(r)
 			r.EraseAlice()
@@ -152,7 +152,7 @@ var lies = []lie{
 	},
 	{
 		name: "a restart under the old origin",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			backup := r.Fork()
 			r.SetAcceptance(false)
 			r.AppendFillerLeaves(3)
@@ -167,7 +167,7 @@ var lies = []lie{
 	},
 	{
 		name: "a fork shown to newcomers only",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			other := r.Fork()
 			r.SetAcceptance(false)
 			s.honest(r)
@@ -180,7 +180,7 @@ var lies = []lie{
 	},
 	{
 		name: "an old seal cosigned afresh",
-		tell: func(s *stage, r *rogue.Registry) rogue.View {
+		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			r.Skew = -24 * time.Hour
 			yesterday := r.Seal()
 			shown := yesterday

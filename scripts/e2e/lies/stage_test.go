@@ -53,7 +53,7 @@ func (s *stage) requireQuorum(p party, quorum string) {
 // startCosigner starts a witness or an auditor, and adds it to the signers.
 func (s *stage) startCosigner(p party, command string) *sitetest.Process {
 	s.requireQuorum(p, "none")
-	s.NewKeys(string(p))
+	s.CreateKeyFiles(string(p))
 	key := fmt.Sprintf("--key %s.pem --name %[1]s.example", p)
 
 	server := s.NewServer(string(p), "%s --data %s %s --http 127.0.0.1:0 %s", command, p, key, p.flags())
@@ -98,7 +98,7 @@ func (s *stage) honest(r *rogue.Registry) {
 }
 
 // present shows a view to a party, and returns the error with which the party rejects it, or nil.
-func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
+func (s *stage) present(v *rogue.Snapshot, p party, passport registry.ID) error {
 	s.node.SetHandler(*v)
 	if p == company || p == newcomer {
 		_, err := s.TryRun("resolve --retry 0 %s %s", passport, p.flags())

@@ -20,7 +20,7 @@ type cosigner struct {
 
 // newCosigner makes the key and reserves the address of a cosigner. role is "witness" or "audit".
 func newCosigner(c *country, role string) *cosigner {
-	c.site.NewKeys(role)
+	c.site.CreateKeyFiles(role)
 	key := c.site.Run("witness key --key %s.pem --name %[1]s.example", role)
 	return &cosigner{role: role, address: testkit.FreeAddress(c.t), key: key}
 }

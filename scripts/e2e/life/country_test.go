@@ -100,7 +100,7 @@ func (c *country) makeFleet() {
 		// which is large enough that only an erasure scrub truncates it.
 		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
 	})
-	c.site.Accreditation = filepath.Join(c.InitDir(), "accreditation.pem")
+	c.site.Accreditation = filepath.Join(c.ClusterDir(), "accreditation.pem")
 
 	replica := c.Replica()
 	farEnd := testkit.FreeAddress(c.t)
@@ -108,7 +108,7 @@ func (c *country) makeFleet() {
 	c.replicaLink = newLink(c.t, replica.Address, farEnd, roundTrip/2)
 }
 
-func (c *country) trustFile() string { return filepath.Join(c.InitDir(), "trust.txt") }
+func (c *country) trustFile() string { return filepath.Join(c.ClusterDir(), "trust.txt") }
 
 func (c *country) logf(format string, args ...any) {
 	fmt.Fprintf(c.t.Output(), "%s  %s\n", time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
@@ -136,13 +136,13 @@ func (c *country) must(err error) {
 func (c *country) await(try func() error) error { return poll(c.ctx, testkit.WaitTimeout, try) }
 
 func (c *country) awaitReady(n *fleet.Node) error {
-	return c.await(testkit.Condition(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
+	return c.await(testkit.ErrorUnless(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
 }
 
 // awaitLeader polls the voters until one reports that it is the leader. It does not use Fleet.Leader, whose timeout is designed
 // for frozen nodes and is too short for a busy machine.
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
-	err = c.await(testkit.Condition("a leader", func() bool {
+	err = c.await(testkit.ErrorUnless("a leader", func() bool {
 		for _, n := range c.VoterNodes() {
 			overview, err := n.Overview(c.ctx)
 			if err == nil && overview.Leader == n.Name {

@@ -25,7 +25,7 @@ type customer struct {
 func startVault(c *country) string {
 	port := testkit.FreePort(c.t)
 	id := c.accreditProvider("gate", "http://localhost:"+port+"/")
-	c.site.WithEnv(clientEnv(c)...).Start("gate",
+	c.site.WithEnv(clientEnv(c)...).StartServer("gate",
 		"gate --provider %s --sign-key gate-sign.pem --data gate --http 127.0.0.1:%s --refresh 1s", id, port)
 	return id
 }

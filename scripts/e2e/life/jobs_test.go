@@ -141,7 +141,7 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 
 	return o.outage(func() error {
 		err := o.await(func() error { // the leader refuses a transfer to a voter that has just restarted
-			_, err := o.NodeCommand(o.ctx, next, "transfer", "--to", next.Name)
+			_, err := o.RunClusterCommand(o.ctx, next, "transfer", "--to", next.Name)
 			return err
 		})
 		if err != nil {
@@ -155,7 +155,7 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 func (o *operator) renewCertificates(random *rand.Rand) error {
 	days := 100 + random.IntN(1000)
 	want := time.Now().Add(time.Duration(days) * 24 * time.Hour)
-	if _, err := o.Command(o.ctx, "cluster", "renew", "--dir", o.InitDir(), "--days", fmt.Sprint(days)); err != nil {
+	if _, err := o.Command(o.ctx, "cluster", "renew", "--dir", o.ClusterDir(), "--days", fmt.Sprint(days)); err != nil {
 		return err
 	}
 
@@ -180,7 +180,7 @@ func (o *operator) renewCertificates(random *rand.Rand) error {
 // compareNodes runs "cluster check --full", which makes every node read all of its rows.
 func (o *operator) compareNodes() error {
 	return o.unlessDisturbed(func() error {
-		out, err := o.NodeCommand(o.ctx, o.Nodes()[0], "check", "--full")
+		out, err := o.RunClusterCommand(o.ctx, o.Nodes()[0], "check", "--full")
 		if err == nil && !strings.Contains(out, fmt.Sprintf("of %d nodes", len(o.Nodes()))) {
 			return fmt.Errorf("not all nodes were compared: %s", out)
 		}

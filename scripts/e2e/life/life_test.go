@@ -45,10 +45,10 @@ var (
 	}
 )
 
-// TestRegistrySurvivesRoutineJobsAndLossOfAllDisks checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever the
+// TestRegistryLifecycle checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever the
 // operator does meanwhile. With -short, it skips the loss of all disks and the restore.
-func TestRegistrySurvivesRoutineJobsAndLossOfAllDisks(t *testing.T) {
-	testkit.NeedRoot(t)
+func TestRegistryLifecycle(t *testing.T) {
+	testkit.FailUnlessRoot(t)
 	if testing.Short() {
 		playRoutine(t)
 	} else {
@@ -68,7 +68,7 @@ func playRoutine(t *testing.T) {
 }
 
 func playRoutineAndDisaster(t *testing.T) {
-	release := released.Last()
+	release := released.Latest()
 	oldBinary, err := release.Binary(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -145,10 +145,10 @@ type demoEnv struct {
 }
 
 func startDemo(t *testing.T) *demoEnv {
-	w := &demoEnv{proc.Binary(t), t.TempDir(), map[string]string{}}
+	w := &demoEnv{proc.DcannBinaryPath(t), t.TempDir(), map[string]string{}}
 	env := filepath.Join(w.dir, "demo", "env")
 	demo := proc.Start(t, w.command("demo", "--no-story", "--data", filepath.Dir(env), "--http", "127.0.0.1:0"))
-	if err := demo.Await(t.Context(), func() error {
+	if err := demo.AwaitCondition(t.Context(), func() error {
 		_, err := os.Stat(env)
 		return err
 	}); err != nil {
@@ -179,7 +179,7 @@ func (w *demoEnv) dcann(t *testing.T, args ...string) string {
 // startServer starts a server, and waits until it listens.
 func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
 	t.Helper()
-	err := proc.Start(t, cmd).Await(t.Context(), func() error {
+	err := proc.Start(t, cmd).AwaitCondition(t.Context(), func() error {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(address, "http://"))
 		if err != nil {
 			return err

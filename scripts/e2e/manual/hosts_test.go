@@ -40,7 +40,7 @@ func startHosts(t *testing.T) *hosts {
 
 	for _, name := range hostNames {
 		h.run(t, "n="+name+"; mkdir -p $n/{etc,var/{lib,tmp,backups/dcann}}; cp -a D/$n $n/etc/dcann")
-		proc.Start(t, e2e.Command(h.dir, nil, proc.Binary(t), "serve", "--config", h.path(name+"/etc/dcann/node.yaml")))
+		proc.Start(t, e2e.Command(h.dir, nil, proc.DcannBinaryPath(t), "serve", "--config", h.path(name+"/etc/dcann/node.yaml")))
 	}
 	h.startGate(t)
 	return h
@@ -87,7 +87,7 @@ func (h *hosts) laptop() string {
 func (h *hosts) run(t *testing.T, commands string) string {
 	t.Helper()
 	env := []string{
-		"PATH=" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
+		"PATH=" + filepath.Dir(proc.DcannBinaryPath(t)) + ":" + os.Getenv("PATH"),
 		"XDG_DATA_HOME=" + h.path("wallets"),
 		"DCANN_REGISTRY=" + h.registry,
 	}

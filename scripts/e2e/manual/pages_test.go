@@ -63,10 +63,10 @@ var typedElsewhere = slices.Concat(e2e.ProcedurePages,
 func typePages(t *testing.T, run shell) {
 	t.Parallel()
 	typed := 0
-	for _, page := range e2e.Pages(t) {
+	for _, page := range e2e.DocPagePaths(t) {
 		text := e2e.ReadFile(t, page)
 		if page == e2e.RunningPage {
-			text, _, _ = strings.Cut(text, e2e.ServersHeading)
+			text, _, _ = strings.Cut(text, e2e.ThreeServersHeading)
 		}
 
 		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
@@ -91,7 +91,7 @@ func typePages(t *testing.T, run shell) {
 }
 
 // Backups do not include the root zone, so the guide's steps for changing the zone must leave a copy in the laptop's directory D.
-func TestGuideSavesChangedRootZoneOnLaptop(t *testing.T) {
+func TestFederationGuideBacksUpRootZone(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, "docs/guides/federation.md"), "## Changing the zone")
@@ -103,7 +103,7 @@ func TestGuideSavesChangedRootZoneOnLaptop(t *testing.T) {
 func TestTrialHelpPageHasWorkingCommands(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
+	page := e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "help", "trial")
 	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
@@ -112,7 +112,7 @@ func TestTrialHelpPageHasWorkingCommands(t *testing.T) {
 // country. The test passes "--yes" instead of answering prompts.
 func TestOperatorsHelpPageHasWorkingCommands(t *testing.T) {
 	t.Parallel()
-	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "operators")
+	page := e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "help", "operators")
 	commands := strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1), "")
 
 	const apply = `export DCANN_RETRY=60s
@@ -196,7 +196,7 @@ func typePage(t *testing.T, run shell, text string) {
 
 	installed := t.TempDir() // "go install" must not replace the program that other tests are running
 	printed := run(t, []string{
-		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
+		"PATH=" + installed + ":" + filepath.Dir(proc.DcannBinaryPath(t)) + ":" + os.Getenv("PATH"),
 		"GOBIN=" + installed,
 		"TMPDIR=" + t.TempDir(),
 		"XDG_DATA_HOME=" + t.TempDir(),

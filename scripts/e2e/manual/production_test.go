@@ -41,7 +41,7 @@ func withFixture(t *testing.T, name, text string) string {
 	text = "```sh\n" + setup + "```\n\n" + text + "\n```sh\nstop_servers\n```\n"
 
 	if strings.Contains(text, productionDatabase) {
-		newDatabase := storagetest.Postgres(t)
+		newDatabase := storagetest.StartPostgres(t)
 		text = strings.ReplaceAll(text, productionDatabase, newDatabase(t))
 	}
 	text = strings.ReplaceAll(text, "https://n1.fr.example", "http://"+defaultAddress)

@@ -77,7 +77,7 @@ func TestNoWriteIsLostWhenStateExceedsMemory(t *testing.T) {
 }
 
 // With 160 MiB, a node warns that it needs over 300 MiB, but still works.
-func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
+func TestNodeServesRequestsDespiteLowMemory(t *testing.T) {
 	node := serve(newSite(t), 160<<20, "--limit-loopback")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*needs_memory\W+3\d\dMiB`)
 
@@ -101,7 +101,7 @@ func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
 }
 
-func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
+func TestNodeWarnsIfGOMEMLIMITExceedsCgroupLimit(t *testing.T) {
 	for _, limit := range []string{"2GiB", "off"} {
 		node := serve(newSite(t).WithEnv("GOMEMLIMIT="+limit), 512<<20, "")
 		e2e.AwaitLog(t, node.Process, `GOMEMLIMIT allows more memory than the cgroup.*512MiB`)

@@ -20,7 +20,7 @@ import (
 // needs a real arm64 processor.
 func TestArm64NodeInteroperatesWithAmd64Nodes(t *testing.T) {
 	dir := testkit.SocketDir(t)
-	amd := newTerminal(t, dir, proc.Binary(t))
+	amd := newTerminal(t, dir, proc.DcannBinaryPath(t))
 	arm := newTerminal(t, dir, testkit.ToolPath(t, "qemu-aarch64"), crossCompile(t, "dcann", "GOARCH=arm64"))
 	arm.vars = amd.vars
 

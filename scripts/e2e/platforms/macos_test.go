@@ -39,7 +39,7 @@ func TestMacOSDemo(t *testing.T) {
 func TestMacOSDemoAcceptsWritesAfterSystemSleep(t *testing.T) {
 	deep := filepath.Join(t.TempDir(), strings.Repeat("deep/", 25))
 	check(t, os.MkdirAll(deep, 0o700))
-	term := newTerminal(t, deep, proc.Binary(t))
+	term := newTerminal(t, deep, proc.DcannBinaryPath(t))
 	demo := term.startDemo()
 
 	const data = "demo/grants-1/xz/n1/data/"
@@ -67,7 +67,7 @@ func TestMacOSDemoAcceptsWritesAfterSystemSleep(t *testing.T) {
 // only loopback address, a soft limit of 256 open files, and none of our Linux-specific code.
 func goOnMacOS(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	const setUp = `
 		ip link set lo up
 		ip address delete 127.0.0.1/8 dev lo

@@ -14,7 +14,7 @@ import (
 
 // TestWalletJourneyInWebKit runs the wallet's main user journey in WebKitGTK, which needs a display.
 func TestWalletJourneyInWebKit(t *testing.T) {
-	term := newTerminal(t, t.TempDir(), proc.Binary(t))
+	term := newTerminal(t, t.TempDir(), proc.DcannBinaryPath(t))
 	demo := term.startDemo()
 
 	env := []string{

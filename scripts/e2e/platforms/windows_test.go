@@ -17,7 +17,7 @@ import (
 // TestWindowsClientCommandsUnderWine runs a holder's and a company's commands with dcann.exe under Wine. The servers run on Linux.
 func TestWindowsClientCommandsUnderWine(t *testing.T) {
 	program := crossCompile(t, "dcann.exe", "GOOS=windows")
-	linux := newTerminal(t, t.TempDir(), proc.Binary(t))
+	linux := newTerminal(t, t.TempDir(), proc.DcannBinaryPath(t))
 	linux.startDemo()
 
 	windows := *linux

@@ -54,7 +54,7 @@ func BenchmarkCustomers(b *testing.B) {
 
 	b.Run("embedded", func(b *testing.B) { measureCrowd(b, "", "") })
 	b.Run("PostgreSQL", func(b *testing.B) {
-		database := storagetest.Postgres(b)
+		database := storagetest.StartPostgres(b)
 		measureCrowd(b, database(b), database(b))
 	})
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // A stock JWT library that is given only a JWK Set URL must accept an attestation only while its attestor is accredited.
-func TestStockLibraryEnforcesAccreditation(t *testing.T) {
+func TestThirdPartyJWTLibraryRejectsUnaccreditedAttestor(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)

@@ -40,7 +40,7 @@ func testCausesOfOneNode(t *testing.T) {
 	s.node = s.StartSingleNode()
 	restart := func(flags string) {
 		s.StopServer("xa/n1", syscall.SIGTERM)
-		s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB %s", flags)
+		s.StartServer("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB %s", flags)
 		s.AwaitText(s.node+wire.PathReady, "")
 	}
 
@@ -57,14 +57,14 @@ func testCausesOfOneNode(t *testing.T) {
 
 	restart("--shutdown-delay 1h")
 	s.Running["xa/n1"].Signal(syscall.SIGTERM)
-	s.Await(testkit.Condition("the node drains", func() bool {
+	s.Await(testkit.ErrorUnless("the node drains", func() bool {
 		status, _, _ := sitetest.Get(s.node + wire.PathReady)
 		return status == http.StatusServiceUnavailable
 	}))
 	s.expectCause("stopping", trial{object: stored, probeReadiness: true}) // a draining node still accepts writes
 	s.StopServer("xa/n1", syscall.SIGKILL)
 
-	s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 1000000GiB")
+	s.StartServer("xa/n1", "serve --config xa/n1/node.yaml --min-free 1000000GiB")
 	e2e.AwaitLog(t, s.Running["xa/n1"].Process, "refusing writes")
 	s.expectCause("disk-full", trial{object: s.newCreate(testkit.Key()).Bytes()})
 }
@@ -76,12 +76,12 @@ func testCausesOfCluster(t *testing.T) {
 	s.node = urls[0]
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
 		// With this election timeout, the leader keeps leading long enough to propose a write after its followers freeze.
-		s.Start(node, "serve --config %s/node.yaml --min-free 32MiB --election-timeout 2500ms", node)
+		s.StartServer(node, "serve --config %s/node.yaml --min-free 32MiB --election-timeout 2500ms", node)
 	}
 
 	s.expectCause("outcome-unknown", trial{frozen: []string{"xa/n2", "xa/n3"}, prepare: func() []byte {
 		s.AwaitHealthy(urls)
-		s.Await(func() error { return s.EnsureLeader("n1") })
+		s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
 		s.Await(func() error { return s.submit(s.node, s.newCreate(testkit.Key()).Bytes()) })
 		return s.newCreate(testkit.Key()).Bytes()
 	}})

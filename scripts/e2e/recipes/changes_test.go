@@ -37,7 +37,7 @@ type jobs struct {
 
 // This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
 // grants. That shows that the grant feed or a reset triggered each deletion.
-func TestGrantFeedRecipeResumesOnlyChangedGrants(t *testing.T) {
+func TestGrantFeedRecipe(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)

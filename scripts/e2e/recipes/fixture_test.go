@@ -121,13 +121,13 @@ func (s *fixture) startShell(t *testing.T, commands string) {
 	shell := s.command("bash", "-aeuo", "pipefail", "-c", commands+save, "bash", saved)
 	shell.Env = append(os.Environ(),
 		"project="+s.dir,
-		"PATH="+filepath.Dir(proc.Binary(t))+":"+os.Getenv("PATH"),
+		"PATH="+filepath.Dir(proc.DcannBinaryPath(t))+":"+os.Getenv("PATH"),
 		"TMPDIR="+t.TempDir(),
 		"XDG_DATA_HOME="+t.TempDir(),
 		"DCANN_PROOF_WAIT=2m",
 	)
 
-	check(t, proc.Start(t, shell).Await(t.Context(), func() error {
+	check(t, proc.Start(t, shell).AwaitCondition(t.Context(), func() error {
 		text, err := os.ReadFile(saved)
 		if err != nil {
 			return err

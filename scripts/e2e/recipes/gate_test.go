@@ -30,7 +30,7 @@ func (s *fixture) startGate(t *testing.T, flags ...string) *proc.Process {
 		flags = append([]string{"--admin", "off"}, flags...)
 	}
 	gate := proc.Start(t, s.shellCommand(command, append([]string{ready}, flags...)...))
-	check(t, gate.Await(t.Context(), func() error {
+	check(t, gate.AwaitCondition(t.Context(), func() error {
 		_, err := os.Stat(ready)
 		return err
 	}))

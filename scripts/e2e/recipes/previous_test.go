@@ -22,7 +22,7 @@ import (
 func TestOldRecipesWorkWithCurrentServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	previous, err := released.Last().Tree(t.Context())
+	previous, err := released.Latest().SourceDir(t.Context())
 	check(t, err)
 
 	for name, libraries := range map[string]string{"its libraries": previous, "current libraries": e2e.Root()} {

@@ -27,12 +27,12 @@ LogLevel Connect
 LogFile "tinyproxy.log"
 `
 
-// TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on both the public and
+// TestLibrariesWorkBehindHTTPProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on both the public and
 // the private address, and the proxy connects to either. Any refusal of the private address must therefore come from the library.
-func TestLibrariesReadThroughProxy(t *testing.T) {
+func TestLibrariesWorkBehindHTTPProxy(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	s := newProject(t)
 	s.install(t)
 	s.installWheel(t)

@@ -23,8 +23,8 @@ func TestKilledDemoLeavesNoUsableEnvFile(t *testing.T) {
 	copied := filepath.Join(t.TempDir(), "env") // simulates other platforms, where env is a plain file
 
 	for range 2 {
-		demo := proc.Start(t, exec.Command(proc.Binary(t), "demo", "--no-story", "--data", data, "--http", "127.0.0.1:0"))
-		check(t, demo.Await(t.Context(), func() error {
+		demo := proc.Start(t, exec.Command(proc.DcannBinaryPath(t), "demo", "--no-story", "--data", data, "--http", "127.0.0.1:0"))
+		check(t, demo.AwaitCondition(t.Context(), func() error {
 			_, err := os.Stat(env)
 			return err
 		}))

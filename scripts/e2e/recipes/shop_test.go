@@ -97,7 +97,7 @@ func (s *fixture) startShop(t *testing.T, l language, company string) *proc.Proc
 func (s *fixture) startApp(t *testing.T, command string, args ...string) *proc.Process {
 	t.Helper()
 	app := proc.Start(t, s.shellCommand(command, args...))
-	check(t, app.Await(t.Context(), func() error {
+	check(t, app.AwaitCondition(t.Context(), func() error {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(s.variables["APP_URL"], "http://"))
 		if err != nil {
 			return err

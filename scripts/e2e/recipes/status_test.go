@@ -208,7 +208,7 @@ func (s statusScene) awaitRefusal(g *grant.Grant, reason grant.Reason) {
 // expectOfRelease reads a.txt with the previous release's libraries. want is the file's content, or the error's reason.
 func (s statusScene) expectOfRelease(g *grant.Grant, want string) {
 	s.t.Helper()
-	previous := s.releasedLibraries(s.t, released.Last())
+	previous := s.releasedLibraries(s.t, released.Latest())
 	for _, command := range []string{
 		`cp read.mjs "$1"; node "$1/read.mjs" "$2"`,
 		`PYTHONPATH=$1/registry/client/python /usr/bin/python3 -B read.py "$2"`,

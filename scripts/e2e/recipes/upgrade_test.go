@@ -28,7 +28,7 @@ func (s *fixture) releasedLibraries(t *testing.T, release released.Release) stri
 
 // The manual's commands must replace the installed library, even if the old package file still exists, or the old and new
 // packages have the same version.
-func TestUpgradeReplacesLibraries(t *testing.T) {
+func TestDocumentedUpgradeReplacesInstalledLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)

@@ -18,7 +18,7 @@ import (
 )
 
 // This test runs a gate that stores its files in docs/recipes/upstream.mjs.
-func TestUpstreamRecipeWorksAsGateStorage(t *testing.T) {
+func TestGateStoresFilesInExampleUpstreamServer(t *testing.T) {
 	t.Parallel()
 	s := newProject(t)
 	s.startServers(t)
@@ -32,7 +32,7 @@ func TestUpstreamRecipeWorksAsGateStorage(t *testing.T) {
 	storage := testkit.FreeAddress(t)
 	s.shell(t, `echo 'Bearer secret' > credential`)
 	recipe := proc.Start(t, s.command("node", "upstream.mjs", "storage", "credential", storage))
-	check(t, recipe.Await(t.Context(), func() error { return s.command("curl", "-s", storage).Run() }))
+	check(t, recipe.AwaitCondition(t.Context(), func() error { return s.command("curl", "-s", storage).Run() }))
 	stored := func() string { return s.shell(t, `find storage -type f | wc -l`) }
 
 	report := s.shell(t, `dcann gate check --upstream "http://$1/" --upstream-auth-file credential`, storage)

@@ -25,8 +25,8 @@ import (
 // newCompany registers and accredits an organisation, with address as its domain and its signing key in sign.pem.
 func (s *site) newCompany(address, flags string) (id string) {
 	s.T.Helper()
-	s.NewKeys("company", "sign")
-	id = s.Run("org create --rotation company.pem --sign-key sign.pem --name Company --domain %s %s", sitetest.UseLocalhostName(address), flags)
+	s.CreateKeyFiles("company", "sign")
+	id = s.Run("org create --rotation company.pem --sign-key sign.pem --name Company --domain %s %s", sitetest.ReplaceIPWithLocalhost(address), flags)
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	return id
 }
@@ -36,7 +36,7 @@ func (s *site) getLink(account, flags string) error {
 	s.T.Helper()
 	p := proc.Start(s.T, s.Command("link get --wait "+sitetest.Timeout.String()+" "+flags))
 	var address string
-	s.Must(p.Await(s.T.Context(), func() error {
+	s.Must(p.AwaitCondition(s.T.Context(), func() error {
 		if address = strings.TrimSpace(loginAddress.FindString(p.Log())); address == "" {
 			return errors.New("it prints no address to log in at")
 		}
@@ -71,8 +71,8 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", g.Shop)
 	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
 
-	s.Start("login", "demo login --http %s", login)
-	s.Start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
+	s.StartServer("login", "demo login --http %s", login)
+	s.StartServer("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
 		"--oidc-issuer http://%s --oidc-client-id dcann", attestor, address, login)
 	s.AwaitText("http://"+address+"/readyz", "")
 
@@ -84,8 +84,8 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	line := s.StopServer("attestor", syscall.SIGKILL)
 
 	s.Program = s.current
-	s.Start("gate", "%s", g.Line)
-	s.Start("attestor", "%s", line)
+	s.StartServer("gate", "%s", g.Line)
+	s.StartServer("attestor", "%s", line)
 	s.AwaitText(g.Readyz, "")
 	s.AwaitText("http://"+address+"/readyz", "")
 	s.ExpectJSONSuperset("links", links, s.JSONValues(s.Run("link list -o json")))
@@ -120,7 +120,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	s.Await(func() error {
 		_, err := s.TryRun("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
 			"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri http://%s/back %s",
-			sitetest.UseLocalhostName(address), company)
+			sitetest.ReplaceIPWithLocalhost(address), company)
 		return err
 	})
 
@@ -128,19 +128,19 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	offers := s.JSONValues(s.Run("offer list -o json"))
 	wishes := s.JSONValues(s.Run("wish list -o json"))
 
-	s.Env = append(s.Env, "DCANN_WALLET_URL=http://"+sitetest.UseLocalhostName(host)+"/")
-	s.Start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
-	s.AwaitText("http://"+sitetest.UseLocalhostName(host)+"/v1/offers", company)
-	back := s.Run("offer accept --yes bike@%s", sitetest.UseLocalhostName(address))
+	s.Env = append(s.Env, "DCANN_WALLET_URL=http://"+sitetest.ReplaceIPWithLocalhost(host)+"/")
+	s.StartServer("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
+	s.AwaitText("http://"+sitetest.ReplaceIPWithLocalhost(host)+"/v1/offers", company)
+	back := s.Run("offer accept --yes bike@%s", sitetest.ReplaceIPWithLocalhost(address))
 
 	// Upgrade the wallet host, which collects the offers.
 	line := s.StopServer("host", syscall.SIGKILL)
 
 	s.Program = s.current
-	s.Start("host", "%s", line)
+	s.StartServer("host", "%s", line)
 	s.ExpectJSONSuperset("offers", offers, s.JSONValues(s.Run("offer list -o json")))
 	s.ExpectJSONSuperset("wishes", wishes, s.JSONValues(s.Run("wish list -o json")))
-	s.AwaitText("http://"+sitetest.UseLocalhostName(host)+"/v1/offers", company)
+	s.AwaitText("http://"+sitetest.ReplaceIPWithLocalhost(host)+"/v1/offers", company)
 	s.ExpectOutput("bike@", "offer find")
 
 	// The company reads the file that StartGate has stored. That one access costs 0.50 EUR.
@@ -169,7 +169,7 @@ func (s *site) awaitMember() {
 
 // A coalition publishes one table of its members' answers in each period. After the upgrade it serves the same table,
 // refuses a second one, and still counts an answer that was not published yet.
-func TestUpgradeKeepsCoalitionMembersAndPublishedTable(t *testing.T) {
+func TestUpgradePreservesCoalitionState(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	testkit.SleepIfMonthEndsWithin(5 * sitetest.Timeout) // a new quarter would allow a second table
@@ -180,7 +180,7 @@ func TestUpgradeKeepsCoalitionMembersAndPublishedTable(t *testing.T) {
 	line := fmt.Sprintf("coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 		"--http %s --refresh 1s --poll 1s --data ", club, address)
 	serve := func(data string) {
-		s.Start("coalition", "%s", line+data)
+		s.StartServer("coalition", "%s", line+data)
 		s.AwaitText("http://"+address+"/readyz", "")
 	}
 

@@ -22,13 +22,13 @@ import (
 // secondVault registers a second provider, and starts its gate with s.Program.
 func (s *site) secondVault() (id string) {
 	s.T.Helper()
-	s.NewKeys("next", "next-sign")
+	s.CreateKeyFiles("next", "next-sign")
 	address := s.FreeAddressOn("127.0.0.1")
 	id = s.Run("org create --rotation next.pem --sign-key next-sign.pem --name Next --role provider --endpoint http://%s/",
-		sitetest.UseLocalhostName(address))
+		sitetest.ReplaceIPWithLocalhost(address))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	s.Run("org check %s", id)
-	s.Start("next", "gate --provider %s --sign-key next-sign.pem --data next --http %s --min-free 1MiB", id, address)
+	s.StartServer("next", "gate --provider %s --sign-key next-sign.pem --data next --http %s --min-free 1MiB", id, address)
 	s.AwaitText("http://"+address+"/dcann/readyz", "")
 	return id
 }
@@ -57,7 +57,7 @@ func TestStrandCanMoveBetweenOldAndNewGates(t *testing.T) {
 
 // The gate's store is rolled back, but the revocation journal that the old release wrote is not. The current gate must replay
 // that journal.
-func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
+func TestUpgradedGateReplaysOldRevocationJournal(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
@@ -69,7 +69,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	// Copy the store, revoke first.grant and delete a file, and then put the copy back.
 	s.StopServer("gate", syscall.SIGTERM)
 	s.Must(os.CopyFS(s.Path("snapshot"), os.DirFS(s.Path("gate"))))
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.Run("grant revoke %s", g.Revocable)
 	s.Run("vault rm purchases/late")
@@ -87,7 +87,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	}))
 
 	s.Program = s.current
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // checked before the wallet can resend the revocation
 	s.ExpectOutput("the file a%20b", "vault get %s", "purchases/a%20b")
@@ -110,8 +110,8 @@ func TestUnfinishedStrandMoveResumesAfterUpgrade(t *testing.T) {
 	s.ExpectFailure("", "strand move purchases --to %s --yes --retry 0 --registry %s", next, s.withoutWrites())
 
 	s.Program = s.current
-	s.Start("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
-	s.Start("next", "%s", s.StopServer("next", syscall.SIGTERM))
+	s.StartServer("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
+	s.StartServer("next", "%s", s.StopServer("next", syscall.SIGTERM))
 	s.Await(func() error {
 		listed, err := s.TryRun("strand move --wallet phone --list")
 		if err == nil && !strings.Contains(listed, "purchases") {

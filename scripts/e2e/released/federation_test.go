@@ -23,10 +23,10 @@ type network struct {
 func (s *site) startNetwork() network {
 	s.T.Helper()
 	n := network{xa: s.InitCluster("xa", 1)[0], xb: s.InitCluster("xb", 1)[0], cosigners: map[string]string{}}
-	s.NewKeys("anna", "ben", "online")
+	s.CreateKeyFiles("anna", "ben", "online")
 	entries, lines := map[string]string{}, map[string]string{}
 	for name, command := range map[string]string{"xa": "witness", "xb": "witness", "auditor": "audit"} {
-		s.NewKeys(name)
+		s.CreateKeyFiles(name)
 		identity := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", name)
 		address := s.FreeAddress()
 		n.cosigners[name] = "http://" + address
@@ -49,15 +49,15 @@ func (s *site) startNetwork() network {
 	s.Run("zone publish --dir zone --key online.pem first.json")
 
 	keeper, resolver := s.FreeAddress(), s.FreeAddress()
-	s.Start("keeper", "zone keep --dir zone --data keeper --key online.pem --http %s", keeper)
+	s.StartServer("keeper", "zone keep --dir zone --data keeper --key online.pem --http %s", keeper)
 	s.AwaitText("http://"+keeper+"/zone/timestamp.json", "signed")
 	s.Env = append(s.Env, "DCANN_ZONE=http://"+keeper+"/zone", "DCANN_ZONE_ROOT=zone/1.root.json",
 		"DCANN_ZONE_REFRESH=1s", "DCANN_REGISTRY="+n.xa)
 	for name, line := range lines {
-		s.Start(name, "%s", line)
+		s.StartServer(name, "%s", line)
 	}
 
-	s.Start("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", resolver)
+	s.StartServer("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", resolver)
 	n.resolver = "http://" + resolver
 	s.notes.Texts["keeper"] = "http://" + keeper
 	s.notes.Texts["resolver"] = n.resolver
@@ -76,7 +76,7 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	n := s.startNetwork()
 	vault := s.RegisterProvider()
 	shop := s.RegisterCompany()
-	s.NewKeys("bob", "next")
+	s.CreateKeyFiles("bob", "next")
 
 	// Bob's passport moves from xb to xa, and the resolver caches it.
 	bob := s.Run("passport create --registry %s --rotation bob.pem", n.xb)
@@ -116,20 +116,20 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 
 	// Start the current resolver and cosigners, and compare their responses.
 	s.Program = s.current
-	s.Start("resolver", "%s", lines["resolver"])
+	s.StartServer("resolver", "%s", lines["resolver"])
 	for path, before := range resolved {
 		s.ExpectJSONSuperset("the resolver: "+path, before, s.JSONValues(s.AwaitText(n.resolver+path, "")))
 	}
 
 	s.AwaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
 	for name, url := range n.cosigners {
-		s.Start(name, "%s", lines[name])
+		s.StartServer(name, "%s", lines[name])
 		s.expectSizesPreserved(name, cosigned[name], s.AwaitText(url, "cosigned up to size"))
 	}
 
 	// With everything running again, the zone and the passport can still be changed.
 	for _, name := range []string{"keeper", "xa/n1", "xb/n1"} {
-		s.Start(name, "%s", lines[name])
+		s.StartServer(name, "%s", lines[name])
 	}
 	s.ExpectJSONSuperset("the passport that moved:", atHome, s.JSONValues(s.AwaitText(n.xa+record+"?consistency=linearizable", "")))
 	s.raiseClusterVersion()

@@ -40,7 +40,7 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	s.StopServer("gate", syscall.SIGKILL)
 
 	s.Program = s.current
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	for _, s.Program = range []string{s.old, s.current} {
 		s.ExpectJSONSuperset("receipts", receipts, s.JSONValues(s.Run("receipts -o json")))
@@ -65,7 +65,7 @@ func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
 
 	s.Program = s.current
 	s.Run("gate restore --data gate --revocations revocations gate.backup")
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.Await(func() error {
 		_, err := s.TryRun("vault ls purchases")
@@ -89,13 +89,13 @@ func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 	g := s.StartGate("--revocations gate/revocations")
 	s.StopServer("gate", syscall.SIGTERM)
 	proc.Output(t, exec.Command("cp", "-a", s.Path("gate"), s.Path("copy")))
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.Run("grant revoke %s", g.Revocable)
 	s.StopServer("gate", syscall.SIGTERM)
 
 	s.Program = s.current
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.StopServer("gate", syscall.SIGTERM)
 
@@ -105,7 +105,7 @@ func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 	proc.Output(t, exec.Command("sh", "-c", `mv "$1"/gate/revocations* "$1"/journal/`, "sh", s.Path(".")))
 
 	s.putBack()
-	s.Start("gate", "%s", moved)
+	s.StartServer("gate", "%s", moved)
 	s.AwaitText(g.Readyz, "")
 	s.awaitRevoked()
 }
@@ -121,7 +121,7 @@ func TestDowngradedGateReplaysErasure(t *testing.T) {
 
 	s.Program = s.current
 	s.Run("strand remove --yes --retry 1s --id purchases")
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.Run("gate customer erase --data gate --yes %s", sitetest.DIDPattern.FindString(s.Run("gate customer list --data gate")))
 	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
@@ -129,7 +129,7 @@ func TestDowngradedGateReplaysErasure(t *testing.T) {
 
 	s.Program = s.old
 	s.putBack()
-	s.Start("gate", "%s", g.Line)
+	s.StartServer("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
 }

@@ -49,14 +49,14 @@ func (c *mixedCluster) serve(n int, flags string) {
 	if n%2 == 1 {
 		c.Program = c.old
 	}
-	c.Start(nodeName(n), "serve --config %s/node.yaml %s", nodeName(n), flags)
+	c.StartServer(nodeName(n), "serve --config %s/node.yaml %s", nodeName(n), flags)
 	c.Program = c.current
 }
 
 func (c *mixedCluster) lead(n int) {
 	c.T.Helper()
 	c.AwaitHealthy(c.urls)
-	c.Await(func() error { return c.EnsureLeader(fmt.Sprintf("n%d", n)) })
+	c.Await(func() error { return c.CheckLeaderOrRequestTransfer(fmt.Sprintf("n%d", n)) })
 }
 
 // A leader loses quorum while a follower of the other release is forwarding a write.
@@ -190,7 +190,7 @@ func (c *mixedCluster) expectNothingPrivate(what, text string) {
 }
 
 // Voters compare their settings as text, so both releases must format each value identically.
-func TestEqualSettingsCompareEqualAcrossReleases(t *testing.T) {
+func TestBothReleasesFormatSettingsIdentically(t *testing.T) {
 	testkit.SkipIfShort(t)
 	for name, flags := range map[string]string{
 		"default": "",
@@ -292,7 +292,7 @@ func TestCurrentCommandsWorkWithOldServers(t *testing.T) {
 	s.ExpectFailure("never had a folder", "gate customer show --data gate %s", connector.Company)
 
 	const config = "--config connector/connector.yaml"
-	keys := "http://" + sitetest.UseLocalhostName(connector.Public) + "/keys"
+	keys := "http://" + sitetest.ReplaceIPWithLocalhost(connector.Public) + "/keys"
 	before := s.AwaitText(keys, "kid")
 	s.Run("connector rotate-keys %s", config)
 	if after := s.AwaitText(keys, "kid"); after == before {

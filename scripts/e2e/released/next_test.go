@@ -107,7 +107,7 @@ func (s *site) submit(url string, op []byte) error {
 
 // In a registry that runs two releases, an old node exits at a committed operation that it cannot parse. If it treated
 // the operation as rejected while the other nodes applied it, their states would diverge silently.
-func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
+func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	next := nextRelease(t) // slow, so build it before any node starts
@@ -126,7 +126,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 		s.StartNode(node)
 		s.AwaitHealthy(urls)
 	}
-	s.Await(func() error { return s.EnsureLeader("n1") })
+	s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
 
 	// Every node rejects a field that requires the next cluster version.
 	motto := newCreateOpWith(t, "Motto")
@@ -167,7 +167,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	// After its upgrade, n3 catches up.
 	s.Program = next
 	s.StartNode("xa/n3")
-	s.Await(testkit.Condition("n1 hears that all know the next cluster version", func() bool {
+	s.Await(testkit.ErrorUnless("n1 hears that all know the next cluster version", func() bool {
 		o, _ := s.ClusterStatus()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
 			return n.MaxClusterVersion != state.MaxClusterVersion+1

@@ -69,7 +69,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
 		if i == 0 { // make the upgraded node the leader of the old ones
-			s.Await(func() error { return s.EnsureLeader("n1") })
+			s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
 			w.awaitMoreWrites()
 		}
 		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
@@ -99,7 +99,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
-	s.current = proc.Binary(t, "chaos")
+	s.current = proc.DcannBinaryPath(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
 	urls := s.InitCluster("xa", 3)
 	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
@@ -113,7 +113,7 @@ func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 	s.Must(err)
 	defer leader.Close()
 	submitDamaged := func() error {
-		s.Await(func() error { return s.EnsureLeader("n1") })
+		s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
 		op, err := newCreateOp(testkit.Key())
 		s.Must(err)
 		s.WriteFile("spoil", "damage "+string(op.Bytes()))

@@ -119,7 +119,7 @@ func (s *site) moveAddresses() *strings.Replacer {
 	for _, was := range s.notes.Addresses {
 		if strings.HasPrefix(was, "127.0.0.1:") {
 			is := s.FreeAddressOn("127.0.0.1")
-			pairs = append(pairs, was, is, sitetest.UseLocalhostName(was), sitetest.UseLocalhostName(is))
+			pairs = append(pairs, was, is, sitetest.ReplaceIPWithLocalhost(was), sitetest.ReplaceIPWithLocalhost(is))
 		} else {
 			pairs = append(pairs, was, s.FreeAddress())
 		}

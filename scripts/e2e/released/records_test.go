@@ -22,7 +22,7 @@ type records struct{ vault, shop, alice, deactivated, erased string }
 // fill writes every kind of entry to registry xa. It calls halfway() after about half of them.
 func (s *site) fill(halfway func()) (r records) {
 	s.T.Helper()
-	s.NewKeys("safe", "grants", "thief", "bob", "carol")
+	s.CreateKeyFiles("safe", "grants", "thief", "bob", "carol")
 	s.Run("key new --alg ES256 --out phone.pem")
 
 	// Erase a passport while the recovery window is still a second. Then lengthen the window, for the recovery below.

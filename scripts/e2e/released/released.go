@@ -40,8 +40,8 @@ func All() []Release {
 	return all
 }
 
-// Last returns the newest release.
-func Last() Release {
+// Latest returns the newest release.
+func Latest() Release {
 	all := All()
 	return all[len(all)-1]
 }
@@ -49,8 +49,8 @@ func Last() Release {
 // String returns the short hash, which the documentation uses to name a release.
 func (r Release) String() string { return string(r[:min(7, len(r))]) }
 
-// Tree returns a directory with the files of the release. Callers share it and must not change it.
-func (r Release) Tree(ctx context.Context) (string, error) {
+// SourceDir returns a directory with the files of the release. Callers share it and must not change it.
+func (r Release) SourceDir(ctx context.Context) (string, error) {
 	return r.cached("tree", func(dir string) error {
 		// In a subdirectory, "git archive" would pack only that directory.
 		top, err := run(ctx, "", "git", "rev-parse", "--show-toplevel")
@@ -73,7 +73,7 @@ func (r Release) Tree(ctx context.Context) (string, error) {
 
 // Binary returns the path of the release's dcann. The first call builds it, which can take minutes.
 func (r Release) Binary(ctx context.Context) (string, error) {
-	tree, err := r.Tree(ctx)
+	tree, err := r.SourceDir(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -18,7 +18,7 @@ func (s *site) browser(script string, args ...string) {
 	s.T.Helper()
 	tree, err := filepath.Abs("../../..")
 	if s.Program != s.current {
-		tree, err = s.release.Tree(s.T.Context())
+		tree, err = s.release.SourceDir(s.T.Context())
 	}
 	s.Must(err)
 	args = append([]string{"--input-type=module", "--eval", browserWallet + script, tree}, args...)

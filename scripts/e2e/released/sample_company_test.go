@@ -34,12 +34,12 @@ func (s *site) storeConnector() {
 func (s *site) openConnector() {
 	// The connector has another address in this run, so its domain is updated and accredited again.
 	s.Run("org update --yes --key connector/rotation.pem --domain %s %s",
-		sitetest.UseLocalhostName(s.text("connector address")), s.text("connector"))
+		sitetest.ReplaceIPWithLocalhost(s.text("connector address")), s.text("connector"))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", s.text("connector"))
 	s.Run("connector restore --config connector/connector.yaml --data restored connector.backup")
 	webhook := s.StartFailingWebhookReceiver(s.text("application"))
 	for _, flags := range []string{"", " --data restored"} {
-		s.Start("connector", "%s", s.text("start connector")+flags)
+		s.StartServer("connector", "%s", s.text("start connector")+flags)
 		s.ExpectJSONSuperset("the webhook"+flags, s.notes.Shown["webhook"], webhook())
 		was := without(s.notes.Shown["customers"], "state")
 		is := s.FetchCustomers(s.text("api"))
@@ -56,9 +56,9 @@ func (s *site) openConnector() {
 // (PKCE or a nonce), and is rejected without them.
 func (s *site) expectLoginRequirements() {
 	s.T.Helper()
-	authorize := "http://" + sitetest.UseLocalhostName(s.text("connector address")) + "/authorize?" + url.Values{
+	authorize := "http://" + sitetest.ReplaceIPWithLocalhost(s.text("connector address")) + "/authorize?" + url.Values{
 		"client_id":     {"app"},
-		"redirect_uri":  {"http://" + sitetest.UseLocalhostName(s.text("application")) + "/callback"},
+		"redirect_uri":  {"http://" + sitetest.ReplaceIPWithLocalhost(s.text("application")) + "/callback"},
 		"response_type": {"code"},
 		"scope":         {"openid purchases"},
 		"state":         {"1"},
@@ -87,7 +87,7 @@ func (s *site) expectLoginRequirements() {
 // left unsigned.
 func (s *site) storeDesk() {
 	s.notes.Texts["desk"] = s.FreeAddressOn("127.0.0.1")
-	s.Start("desk", "org desk --data desk --http %s", s.text("desk"))
+	s.StartServer("desk", "org desk --data desk --http %s", s.text("desk"))
 	desk := s.awaitDesk()
 	for name, verdict := range map[string]string{"Apples": "approved", "Pears": "papers-asked"} {
 		id := s.Run("org create --rotation company.pem --name %s --role recipient --use Marketing:Interest", name)

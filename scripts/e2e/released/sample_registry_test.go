@@ -45,7 +45,7 @@ func storeRegistry(s *site) {
 
 	s.Env = append(s.Env, "DCANN_PASSPHRASE=a few words")
 	s.Run("wallet export --wallet erin wallet.age")
-	s.NewKeys("sealed", "new")
+	s.CreateKeyFiles("sealed", "new")
 	frank := s.Run("passport create --rotation sealed.pem")
 	s.Run("key seal sealed.pem")
 	s.Run("passport rotate --unsigned change.json --rotation new.pem %s", frank)
@@ -82,7 +82,7 @@ func (s *site) storeChanges(recipient *age.X25519Recipient) {
 	s.notes.Texts["base backup"] = s.Run("backup list --newest backups")
 
 	for _, name := range changeFiles {
-		s.NewKeys(name)
+		s.CreateKeyFiles(name)
 		s.notes.Texts[name] = s.Run("passport create --wallet changes --rotation %s.pem", name)
 		s.ExpectOutput(".changes.age", backup+" --changes", recipient)
 	}
@@ -115,7 +115,7 @@ func openRegistry(s *site) {
 	s.expectRecordedOutput("watch --until-now")
 	s.raiseClusterVersion()
 	if !s.releaseAtLeast("2f6334b") { // those releases had no log, and verifying a history needs a checkpoint
-		s.NewKeys("checkpoint")
+		s.CreateKeyFiles("checkpoint")
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
 	}
 	s.restart(url, syscall.SIGKILL)

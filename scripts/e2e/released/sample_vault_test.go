@@ -46,7 +46,7 @@ func storeVault(s *site) {
 // openVault checks the stored gate with the current program, and again after a restore from the stored backup.
 func openVault(s *site) {
 	s.Env = append(s.Env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
-	s.Run("org update --yes --key vault.pem --endpoint %s/ %s", sitetest.UseLocalhostName(s.text("gate")), s.text("vault"))
+	s.Run("org update --yes --key vault.pem --endpoint %s/ %s", sitetest.ReplaceIPWithLocalhost(s.text("gate")), s.text("vault"))
 	s.expectHistoriesVerify("xa")
 	start := func() {
 		s.resume("gate")
@@ -133,7 +133,7 @@ func (s *site) storeBenefits() {
 	coalition := s.FreeAddressOn("127.0.0.1")
 	company := s.newCompany(attestor, "--role attestor")
 	club := s.Run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
-		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.UseLocalhostName(coalition))
+		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.ReplaceIPWithLocalhost(coalition))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
 	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
 	s.notes.Texts["attestor"] = company
@@ -141,8 +141,8 @@ func (s *site) storeBenefits() {
 	s.notes.Texts["coalition address"] = coalition
 	s.notes.Texts["club"] = club
 
-	s.Start("login", "demo login --http %s", login)
-	s.Start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
+	s.StartServer("login", "demo login --http %s", login)
+	s.StartServer("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
 		"--oidc-issuer http://%s --oidc-client-id dcann", company, attestor, login)
 	s.AwaitText("http://"+attestor+"/readyz", "")
 	s.Must(s.getLink("alice", company))
@@ -155,7 +155,7 @@ func (s *site) storeBenefits() {
 	s.recordOutput("wish list")
 
 	s.WriteFile("savings.json", savings)
-	s.Start("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
+	s.StartServer("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 		"--http %s --refresh 1s --poll 1s --data club", club, coalition)
 	s.AwaitText("http://"+coalition+"/readyz", "")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
@@ -172,7 +172,7 @@ func (s *site) openBenefits() {
 	s.Run("offer renew --key shop-sign.pem")
 
 	for name, id := range map[string]string{"attestor": s.text("attestor"), "coalition": s.text("club")} {
-		s.Run("org update --yes --key company.pem --domain %s %s", sitetest.UseLocalhostName(s.text(name+" address")), id)
+		s.Run("org update --yes --key company.pem --domain %s %s", sitetest.ReplaceIPWithLocalhost(s.text(name+" address")), id)
 		s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
 
@@ -223,7 +223,7 @@ func (s *site) storeCustomers() {
 	s.Run("gate invite --data gate --label Anna --plan plus --quota 1GiB")
 	alice := sitetest.DIDPattern.FindString(s.Run("passport show"))
 	s.Run("gate customer set --data gate --label Alice --plan basic --quota 5GiB %s", alice)
-	s.Start("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
+	s.StartServer("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
 	s.AwaitText(s.text("gate")+"/dcann/readyz", "")
 	s.notes.Texts["bill"] = "gate customer list --data gate --month " + time.Now().UTC().Format("2006-01")
 	s.recordOutput(s.text("bill"))

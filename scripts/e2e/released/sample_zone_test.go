@@ -20,7 +20,7 @@ var cosigners = []string{"xa", "xb", "auditor"}
 func storeZone(s *site) {
 	n := s.startNetwork()
 	shop := s.RegisterCompany()
-	s.NewKeys("bob", "next")
+	s.CreateKeyFiles("bob", "next")
 	bob := s.Run("passport create --registry %s --rotation bob.pem", n.xb)
 	s.Run("passport move --yes --registry %s --key bob.pem --to xa %s", n.xb, bob)
 	s.AwaitText(n.resolver+"/v1/records/"+bob, `"origin":"xa.example/xa"`)

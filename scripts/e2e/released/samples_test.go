@@ -115,7 +115,7 @@ func without(value any, names ...string) any {
 // resume starts one of the sample's servers with its recorded command line.
 func (s *site) resume(name string) {
 	s.T.Helper()
-	s.Start(name, "%s", s.text("start "+name))
+	s.StartServer(name, "%s", s.text("start "+name))
 }
 
 // resumeNode starts a country's only node and returns its URL. It renews the certificates and confirms the clock, so the sample

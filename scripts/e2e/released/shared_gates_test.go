@@ -44,7 +44,7 @@ const (
 // restartGate restarts a gate with the given dcann binary.
 func (s *site) restartGate(name, readyz, program string) {
 	s.Program = program
-	s.Start(name, "%s", s.StopServer(name, syscall.SIGTERM))
+	s.StartServer(name, "%s", s.StopServer(name, syscall.SIGTERM))
 	s.AwaitText(readyz, "")
 }
 
@@ -52,12 +52,12 @@ func (s *site) restartGate(name, readyz, program string) {
 func TestGatesWithSharedDatabaseCanUpgradeInTurn(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
-	store := "--store " + storagetest.Postgres(t)(t) + " --upstream " + webDAV(t)
+	store := "--store " + storagetest.StartPostgres(t)(t) + " --upstream " + webDAV(t)
 	g := s.StartGate(store)
 
 	address := s.FreeAddress()
 	sibling := "http://" + address + "/dcann/readyz"
-	s.Start("sibling", "gate --provider %s --sign-key vault-sign.pem --data sibling --http %s --min-free 1MiB %s", g.Vault, address, store)
+	s.StartServer("sibling", "gate --provider %s --sign-key vault-sign.pem --data sibling --http %s --min-free 1MiB %s", g.Vault, address, store)
 	s.AwaitText(sibling, "")
 	oldToken := s.shopToken()
 	s.Must(s.checkToken(g.Readyz, oldToken, secretKnown))

@@ -34,7 +34,7 @@ func newSite(t *testing.T) *site {
 func previousSite(t *testing.T) *site {
 	t.Parallel()
 	s := newSite(t)
-	s.release = released.Last()
+	s.release = released.Latest()
 
 	var err error
 	s.old, err = s.release.Binary(t.Context())

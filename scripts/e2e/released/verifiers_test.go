@@ -28,8 +28,8 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 
 	// Upgrade only the nodes. One of them withholds a company's record, and the company is then suspended.
 	s.Program = s.current
-	s.Start("xa/n1", "%s --withhold %s=order-17", s.StopServer("xa/n1", syscall.SIGTERM), shop)
-	s.Start("xb/n1", "%s", s.StopServer("xb/n1", syscall.SIGTERM))
+	s.StartServer("xa/n1", "%s --withhold %s=order-17", s.StopServer("xa/n1", syscall.SIGTERM), shop)
+	s.StartServer("xb/n1", "%s", s.StopServer("xb/n1", syscall.SIGTERM))
 	s.AwaitText(n.xb+"/readyz", "")
 	s.AwaitText(n.xa+"/v1/organisations", shop)
 	s.Run("org status --yes --accreditation-key xa/accreditation.pem --status suspended %s", shop)

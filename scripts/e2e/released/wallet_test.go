@@ -24,7 +24,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	s := previousSite(t)
 	node := s.StartSingleNode()
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
-	s.NewKeys("first", "second")
+	s.CreateKeyFiles("first", "second")
 	s.WriteFile("trust.txt", s.Run("trust"))
 	alice := s.Run("passport create --rotation first.pem")
 
@@ -38,7 +38,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 
 	// Start the current node on the copy, which has only the first operation.
 	s.Program = s.current
-	s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
+	s.StartServer("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
 	s.AwaitText(node+"/readyz", "")
 	s.Run("resolve --wallet new-wallet --trust trust.txt %s", alice)
 	s.ExpectFailure("2 were proved before", "passport check --retry 0 %s", alice)
@@ -65,7 +65,7 @@ func TestUpgradedWalletResendsWriteWhoseResponseWasLost(t *testing.T) {
 	}))
 	defer proxy.Close()
 
-	s.NewKeys("alice")
+	s.CreateKeyFiles("alice")
 	s.ExpectFailure("outbox", "passport create --registry %s --retry 0 --rotation alice.pem", proxy.URL)
 
 	s.Program = s.current

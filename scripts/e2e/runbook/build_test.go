@@ -16,14 +16,14 @@ import (
 
 // registryBuild returns the path of the registry-only build of dcann, which lacks the applications.
 func registryBuild(t *testing.T, tags ...string) string {
-	return proc.Binary(t, append(tags, "registry")...)
+	return proc.DcannBinaryPath(t, append(tags, "registry")...)
 }
 
 // bothBuilds returns the path of a script that runs the applications' commands with the full build, and all others with the
 // registry-only build.
 func bothBuilds(t *testing.T) string {
 	dir := t.TempDir()
-	for name, program := range map[string]string{"whole": proc.Binary(t), "registry": registryBuild(t)} {
+	for name, program := range map[string]string{"whole": proc.DcannBinaryPath(t), "registry": registryBuild(t)} {
 		if err := os.Symlink(filepath.Dir(program), filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}

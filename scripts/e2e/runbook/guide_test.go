@@ -21,7 +21,7 @@ type guide struct {
 // section returns the commands of the manual's section with the given title.
 func (d *workspace) section(title string) *guide {
 	d.t.Helper()
-	lines := e2e.Procedures(d.t)[title]
+	lines := e2e.ProcedureCommands(d.t)[title]
 	if len(lines) == 0 {
 		d.t.Fatalf("no page has a section %q with commands", title)
 	}
@@ -146,7 +146,7 @@ var procedures = map[string]func(*testing.T){
 // cluster that began as a single node, grew, and then had that node removed. Only the bootstrap procedure does not.
 func TestRunbookProceduresWorkAsWritten(t *testing.T) {
 	t.Parallel()
-	for title := range e2e.Procedures(t) {
+	for title := range e2e.ProcedureCommands(t) {
 		if _, ok := procedures[title]; !ok {
 			t.Errorf("no test runs the section %q", title)
 		}

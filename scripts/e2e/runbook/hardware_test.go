@@ -139,7 +139,7 @@ func (h *hardwareSite) expectOutput(line, want string) {
 
 func (h *hardwareSite) awaitReadyz(url, what string, ok func(text string) bool) {
 	h.t.Helper()
-	testkit.RetryWithin(h.t, stepTimeout, func() error {
+	testkit.RetryUntilOKWithin(h.t, stepTimeout, func() error {
 		answer, err := http.Get(url + "/readyz")
 		if err != nil {
 			return err

@@ -32,7 +32,7 @@ type identityScene struct {
 
 // A provider changes its name, domain and roles, each time with the operator's approval. Lookups of its customer must return the
 // provider's endpoint throughout.
-func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
+func TestLookupsSucceedWhileProviderIdentityIsChanged(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := startIdentityScene(t)
@@ -42,7 +42,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	w := s.watch()
 
 	// Submit the approval to one follower, and check that another follower applies the whole change.
-	domain := sitetest.UseLocalhostName(strings.Split(s.Readyz, "/")[2])
+	domain := sitetest.ReplaceIPWithLocalhost(strings.Split(s.Readyz, "/")[2])
 	s.prepareChange("Renamed", "--role provider,attestor --domain "+domain)
 	s.lead("n1")
 	w.strict.Store(true)
@@ -55,7 +55,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	s.killLeaderAtEachStep(w)
 
 	// A new policy withdraws the key that has signed the approval.
-	s.NewKeys("next")
+	s.CreateKeyFiles("next")
 	s.Run("policy next --key xa/accreditation.pem --accreditation next.pem --withdraw xa/accreditation.pem --out next.jwt")
 	s.prepareChange("BesidePolicy", "")
 	s.submitBeside("BesidePolicy", "policy submit --yes --config xa/n1/node.yaml next.jwt")
@@ -87,12 +87,12 @@ func startIdentityScene(t *testing.T) identityScene {
 	}
 	s.AwaitHealthy(s.nodes)
 
-	s.Gate = s.AddGate("--refresh 1s")
+	s.Gate = s.StartGateOnRunningRegistry("--refresh 1s")
 	s.Run("vault add shown --visibility public --class Interest --provider %s", s.Vault)
 	s.customer = sitetest.DIDPattern.FindString(s.Run("passport show"))
 
 	address := s.FreeAddress()
-	s.Start("resolver", "resolver --trust trust.txt --data resolver --listen %s --min-free 32MiB", address)
+	s.StartServer("resolver", "resolver --trust trust.txt --data resolver --listen %s --min-free 32MiB", address)
 	s.resolver = "http://" + address
 	s.AwaitText(s.customerAt(s.resolver), `"endpoints":`)
 	return s
@@ -105,7 +105,7 @@ func (s identityScene) customerAt(server string) string {
 
 func (s identityScene) lead(node string) {
 	s.T.Helper()
-	s.Await(func() error { return s.EnsureLeader(node) })
+	s.Await(func() error { return s.CheckLeaderOrRequestTransfer(node) })
 	s.AwaitHealthy(s.nodes)
 }
 
@@ -162,7 +162,7 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 			signalFollowers(syscall.SIGSTOP)
 			s.postApproval(step)
 		case "Answered":
-			s.Await(testkit.Condition("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
+			s.Await(testkit.ErrorUnless("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
 		}
 		line := s.StopServer("xa/n1", syscall.SIGKILL)
 		signalFollowers(syscall.SIGCONT)
@@ -172,7 +172,7 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 		}
 		s.ExpectOutput("accredited", "submit %s.signed", step)
 		s.awaitResolver(step, w)
-		s.Start("xa/n1", "%s", line)
+		s.StartServer("xa/n1", "%s", line)
 		s.AwaitHealthy(s.nodes)
 	}
 }
@@ -203,7 +203,7 @@ func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 
 	for i := range w.rounds {
 		want := w.rounds[i].Load() + 2 // the first success may have started before this call
-		s.Await(testkit.Condition("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
+		s.Await(testkit.ErrorUnless("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
 	}
 }
 

@@ -145,7 +145,7 @@ func procedureDeadDisk(t *testing.T) {
 
 // The founder is the node that bootstrapped the registry on its own. It loses its disk while the other nodes are down. It must
 // wait to rejoin: if it bootstrapped again, there would be two registries.
-func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
+func TestWipedFirstNodeDoesNotBootstrapAgain(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)

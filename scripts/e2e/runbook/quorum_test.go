@@ -25,7 +25,7 @@ type auditedCountry struct {
 
 func newAuditedCountry(s *sitetest.Site) *auditedCountry {
 	c := &auditedCountry{Site: s, nodes: s.InitCluster("xa", 3), auditors: map[string]string{}}
-	s.NewKeys("anna", "online")
+	s.CreateKeyFiles("anna", "online")
 	c.writeEntry("--offline")
 	s.Run("zone init --test --member anna=anna.pem --threshold 1 --online-key online.pem --country xa.json --reason founding "+
 		"--decision 1 --out first.json %s %s %s", c.newAuditor("n1"), c.newAuditor("n2"), c.newAuditor("n3"))
@@ -41,7 +41,7 @@ func newAuditedCountry(s *sitetest.Site) *auditedCountry {
 	}
 
 	address := s.FreeAddress()
-	s.Start("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", address)
+	s.StartServer("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", address)
 	c.resolver = "http://" + address
 	c.expectNewProof()
 	return c
@@ -57,14 +57,14 @@ func (c *auditedCountry) newName() string {
 func (c *auditedCountry) newAuditor(server string) string {
 	c.Must(os.RemoveAll(c.Path(server)))
 	c.Must(os.Mkdir(c.Path(server), 0o700))
-	c.NewKeys(server + "/audit")
+	c.CreateKeyFiles(server + "/audit")
 	c.auditors[server] = c.FreeAddress()
 	key := c.Run("witness key --key %s/audit.pem --name auditor.%[1]s.example", server)
 	return "--auditor " + key + "@http://" + c.auditors[server]
 }
 
 func (c *auditedCountry) startAuditor(server string) {
-	c.Start("audit-"+server, "audit --data %s/data --key %[1]s/audit.pem --name auditor.%[1]s.example --http %s",
+	c.StartServer("audit-"+server, "audit --data %s/data --key %[1]s/audit.pem --name auditor.%[1]s.example --http %s",
 		server, c.auditors[server])
 }
 
@@ -99,7 +99,7 @@ func (c *auditedCountry) changePolicy(flags string) {
 func (c *auditedCountry) expectNewProof() {
 	c.T.Helper()
 	name := c.newName()
-	c.NewKeys(name)
+	c.CreateKeyFiles(name)
 	c.AwaitText(c.resolver+"/v1/records/"+c.Run("passport create --rotation %s.pem", name), `"active"`)
 }
 
@@ -127,7 +127,7 @@ func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
 }
 
 // This test follows docs/upgrading.md, and then "A break-in on a server" in docs/guides/keys.md.
-func TestAuditorQuorumSurvivesRestartsAndCompromisedServer(t *testing.T) {
+func TestAuditorQuorumAfterServerCompromise(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
@@ -135,7 +135,7 @@ func TestAuditorQuorumSurvivesRestartsAndCompromisedServer(t *testing.T) {
 	for server, address := range c.auditors {
 		line := s.StopServer("audit-"+server, syscall.SIGTERM)
 		c.expectNewProof()
-		s.Start("audit-"+server, "%s", line)
+		s.StartServer("audit-"+server, "%s", line)
 		s.Await(func() error {
 			if said := s.Run("health http://%s", address); strings.Contains(said, "replaying") || strings.Contains(said, "country xa ") {
 				return errors.New(said)
@@ -164,7 +164,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 		_, line, _ := strings.Cut("\n"+c.Run("trust --key %s --origin xa.example/xa", file), "\nlog ")
 		return strings.Fields(line)[0]
 	}
-	c.NewKeys("next")
+	c.CreateKeyFiles("next")
 	next := logKey("next.pem")
 	c.writeEntry("--add-checkpoint-key next.pem")
 	c.decide("--country xa.json", flag)
@@ -176,7 +176,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 		c.WriteFile("xa/"+server+"/checkpoint-key.pem", string(pem))
 	}
 	for _, node := range []string{"xa/n1", "xa/n2"} {
-		c.Start(node, "%s", c.StopServer(node, syscall.SIGTERM))
+		c.StartServer(node, "%s", c.StopServer(node, syscall.SIGTERM))
 	}
 
 	c.changePolicy("--checkpoint " + next)

@@ -40,7 +40,7 @@ func (d *workspace) boot(names ...string) {
 		d.installPrograms(filepath.Join(s.dir, "bin"), "systemctl", "apt-get")
 
 		proxy := proc.Start(d.t, d.command("env", "--chdir", s.dir, "unshare", "--mount", "--net", "boot", strconv.Itoa(d.nodeUID)))
-		d.must(proxy.Await(d.t.Context(), func() error {
+		d.must(proxy.AwaitCondition(d.t.Context(), func() error {
 			_, err := os.Stat(filepath.Join(s.dir, "pid"))
 			return err
 		}))

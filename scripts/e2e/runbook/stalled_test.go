@@ -22,7 +22,7 @@ import (
 
 func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	if err := testkit.Poll(ctx, stepTimeout, testkit.Condition(what, ok)); err != nil {
+	if err := testkit.Poll(ctx, stepTimeout, testkit.ErrorUnless(what, ok)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -110,7 +110,7 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	ctx := contextBeforeDeadline(t)
 	f := startFleet(ctx, t, "DCANN_SHUTDOWN_GRACE=1s")
 	var ids []registry.ID
@@ -182,7 +182,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		}
 	}
 
-	if _, err := f.NodeCommand(ctx, stalled, "check", "--full"); err != nil {
+	if _, err := f.RunClusterCommand(ctx, stalled, "check", "--full"); err != nil {
 		t.Errorf("cluster check after the recovery: %v", err)
 	}
 	for _, n := range others {

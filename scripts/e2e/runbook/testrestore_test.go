@@ -46,7 +46,7 @@ type production struct {
 }
 
 func startProduction(t *testing.T) *production {
-	database := storagetest.Postgres(t)
+	database := storagetest.StartPostgres(t)
 	p := &production{Site: newSite(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
 	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
 
@@ -65,13 +65,13 @@ func startProduction(t *testing.T) *production {
 
 	restored := proc.Run(t, p.Command("connector restore --config connector/connector.yaml connector.backup"))
 	p.Must(restored.Err())
-	for _, want := range []string{sitetest.UseLocalhostName(p.connector.Application) + "; events that wait: 1", "call the vault " + p.Vault} {
+	for _, want := range []string{sitetest.ReplaceIPWithLocalhost(p.connector.Application) + "; events that wait: 1", "call the vault " + p.Vault} {
 		if !strings.Contains(restored.Stderr, want) {
 			t.Errorf("the connector's restore says %q, want %q", restored.Stderr, want)
 		}
 	}
 
-	p.Start("connector", "%s", line)
+	p.StartServer("connector", "%s", line)
 	return p
 }
 
@@ -112,7 +112,7 @@ func (p *production) contents() map[string]string {
 // listeners and connections.
 func (p *production) pause() (contents map[string]string) {
 	p.signalAll(syscall.SIGSTOP)
-	p.Await(testkit.Condition("production to rest", func() bool {
+	p.Await(testkit.ErrorUnless("production to rest", func() bool {
 		earlier := contents
 		contents = p.contents()
 		return maps.Equal(earlier, contents)

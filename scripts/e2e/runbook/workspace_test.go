@@ -45,7 +45,7 @@ type workspace struct {
 // newWorkspace creates a workspace without servers. It uses the registry-only build of dcann, with any extra build tags.
 func newWorkspace(t *testing.T, tags ...string) *workspace {
 	t.Helper()
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	for _, tool := range []string{"curl", "haproxy", "ip", "nsenter"} {
 		testkit.ToolPath(t, tool)
 	}
@@ -203,7 +203,7 @@ func (d *workspace) expectRefusal(line, because string) {
 
 func (d *workspace) await(what string, ok func() bool) {
 	d.t.Helper()
-	testkit.RetryWithin(d.t, stepTimeout, testkit.Condition(what, ok))
+	testkit.RetryUntilOKWithin(d.t, stepTimeout, testkit.ErrorUnless(what, ok))
 }
 
 // overview fetches the cluster status from a node's admin socket. It avoids starting a process, because many parallel tests poll

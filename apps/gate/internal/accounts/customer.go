@@ -38,9 +38,9 @@ func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passpor
 		if blocked {
 			kind = journal.EntryBlock
 		}
-		counter := journal.RecordEntry(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.HashedAlias(string(passport))})
+		counter := journal.QueueEntryWithNextCounter(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.HashedAlias(string(passport))})
 
-		a = t.Account(passport) // reload: journal.RecordEntry has changed the account
+		a = t.Account(passport) // reload: journal.QueueEntryWithNextCounter has changed the account
 		a.Blocked = blocked
 		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
 		t.PutAccount(passport, a)

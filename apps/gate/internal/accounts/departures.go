@@ -24,8 +24,8 @@ const maxAbsences = 24
 // and end. The end is 0 while the customer is away.
 func (c CustomerRow) HasLeftVault() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// SetLeftVault records that a customer left (away) or came back at the given time. It does nothing if that state is already recorded.
-func SetLeftVault(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
+// SetCustomerAway records that a customer left (away) or came back at the given time. It does nothing if that state is already recorded.
+func SetCustomerAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
 	case c.HasLeftVault() == away:
@@ -38,10 +38,10 @@ func SetLeftVault(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
-// MarkLeftIfNoFolders records that a customer has left, if their last folder is gone.
-func MarkLeftIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
+// MarkAwayIfNoFolders records that a customer has left, if their last folder is gone.
+func MarkAwayIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
 	if t.Account(holder).Live.Places == 0 {
-		SetLeftVault(t, holder, true, at)
+		SetCustomerAway(t, holder, true, at)
 	}
 }
 
@@ -64,10 +64,10 @@ type DepartureChecker struct {
 	unreachable sync.Map // maps a country to the time.Time at which its registry last failed to respond
 }
 
-// Each visits the customers in passport order, starting after the given passport. It updates each customer's absences, and calls
+// CheckEachCustomer visits the customers in passport order, starting after the given passport. It updates each customer's absences, and calls
 // fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with unchecked set. Each stops at the first
 // error, and holds one page of customers in memory at a time.
-func (d *DepartureChecker) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
+func (d *DepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
 		if err != nil {
@@ -134,7 +134,7 @@ func (d *DepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[r
 // lookUp resolves a passport. It tries up to three times, because the registry may have a low rate limit.
 func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.ResolvedRecord {
 	for try := 1; ; try++ {
-		holder := d.Lookups.FindThrottled(ctx, id)
+		holder := d.Lookups.ResolveForStoreScan(ctx, id)
 		if !holder.IsRegistryUnreachable() || try == 3 {
 			return holder
 		}
@@ -163,7 +163,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRe
 		a := t.Account(holder.ID)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
-		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != ReadCustomer(t, holder.ID).HasLeftVault()
+		changed = a.Live.Places > 0 && !holder.IsOlderThanStoredVersion(a) && away != ReadCustomer(t, holder.ID).HasLeftVault()
 		return away, changed
 	}
 
@@ -178,7 +178,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRe
 
 	return s.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		if away, changed := evaluate(t); changed {
-			SetLeftVault(t, holder.ID, away, at)
+			SetCustomerAway(t, holder.ID, away, at)
 		}
 		return nil
 	})

@@ -186,8 +186,8 @@ type Invitations struct {
 	Required bool // new customers need an invitation (gate.Config.Invitations)
 }
 
-// RedeemedBy returns the passport that has redeemed the invitation with this id.
-func (is *Invitations) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
+// Redeemer returns the passport that has redeemed the invitation with this id.
+func (is *Invitations) Redeemer(ctx context.Context, id string) (registry.ID, error) {
 	var row InvitationRow
 	err := is.Store.View(ctx, func(t *rows.Txn) error {
 		var hash string
@@ -252,22 +252,22 @@ func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ er
 	if err == nil {
 		return "", errNoInvitation
 	}
-	return hash, rows.IgnoreStop(err)
+	return hash, rows.IgnoreStopIteration(err)
 }
 
 // ErrCustomerRemoved is returned to a removed customer who presents no new invitation.
 var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 	"the provider has removed this customer: ask the provider for a new invitation")
 
-// ErrBadCode is returned for a mistyped, used or expired invitation code. It does not reveal whether the code ever existed.
-var ErrBadCode = grant.Errorf(vault.InvitationNeeded,
+// ErrInvalidInvitationCode is returned for a mistyped, used or expired invitation code. It does not reveal whether the code ever existed.
+var ErrInvalidInvitationCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
 // AdmitCustomer checks that the passport with account a may create a folder. For a new or removed customer, it redeems the
 // invitation code and applies the invitation's profile. If the gate does not require invitations, an invalid code is ignored.
 func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
-		return rows.ErrBlocked
+		return rows.ErrCustomerBlocked
 	}
 	if a.Customer && !a.Removed {
 		return nil
@@ -290,7 +290,7 @@ func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.A
 	case code == "":
 		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
 	default:
-		return ErrBadCode
+		return ErrInvalidInvitationCode
 	}
 
 	row := InvitationRow{Until: until}
@@ -309,14 +309,14 @@ func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_
 
 	switch {
 	case t.Account(passport).Blocked:
-		return nil, false, rows.ErrBlocked
+		return nil, false, rows.ErrCustomerBlocked
 	case len(row.Folders) == 0:
-		return nil, false, ErrBadCode
+		return nil, false, ErrInvalidInvitationCode
 	case row.By == passport:
 		return row.Folders, true, nil
 	case row.toAPI(hash, is.Now()).Status != statusOpen:
-		return nil, false, ErrBadCode
-	case row.Created <= rollback.ReadLossHistory(t).PurgeHoldStart(): // another gate's journal is still to be replayed
+		return nil, false, ErrInvalidInvitationCode
+	case row.Created <= rollback.ReadLossHistory(t).TrashPurgeSuspendedSince(): // another gate's journal is still to be replayed
 		return nil, false, grant.Errorf(vault.Unavailable, "the vault has lost recent changes, and cannot tell yet whether this "+
 			"invitation was used: try again later, or ask the provider for a new one")
 	}

@@ -72,7 +72,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		row.Created = max(row.Created, rollback.ReadLossHistory(t).PurgeHoldStart()+1) // always later than the last restore
+		row.Created = max(row.Created, rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()+1) // always later than the last restore
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}
 	t.Put(rows.PrefixInvitationInfo+hash, row)
@@ -123,8 +123,8 @@ func (is *Invitations) FindByAccount(t *rows.Txn, r InvitationRequest, run strin
 	return earlier, true, nil
 }
 
-// HasAccount reports whether FindByAccount would find an invitation for this label. It writes nothing.
-func (is *Invitations) HasAccount(t *rows.Txn, label string) bool {
+// ExistsForAccountLabel reports whether FindByAccount would find an invitation for this label. It writes nothing.
+func (is *Invitations) ExistsForAccountLabel(t *rows.Txn, label string) bool {
 	_, _, found := is.latestOf(t, label)
 	return found
 }
@@ -191,7 +191,7 @@ func unindexFolders(t *rows.Txn, hash string, row InvitationRow) {
 // unindex removes an invitation from both indexes.
 func unindex(t *rows.Txn, hash string) {
 	var row InvitationRow
-	value, found := t.Bytes(rows.PrefixInvitationInfo + hash)
+	value, found := t.GetBytes(rows.PrefixInvitationInfo + hash)
 	if !found || rows.DecodeRow("", value, &row) != nil { // a damaged invitation must still be dropped
 		return
 	}

@@ -113,16 +113,16 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 	t.Put(key, MonthlyUsageRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// MonthlyPass returns the store walk that records each customer's stored bytes once a month. Without it, a customer with no
+// MonthlyStorageScan returns the store walk that records each customer's stored bytes once a month. Without it, a customer with no
 // traffic would have no usage row for the month.
-func (m *UsageMeter) MonthlyPass() storewalk.Pass {
-	due := func(ctx context.Context, _ storewalk.PassState) (string, error) { return m.DueMonth(ctx) }
-	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyPassStages}
+func (m *UsageMeter) MonthlyStorageScan() storewalk.Pass {
+	due := func(ctx context.Context, _ storewalk.PassState) (string, error) { return m.MonthDueForStorageScan(ctx) }
+	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyStorageScanStages}
 }
 
-// DueMonth returns the current month if MonthlyPass still has to run for it. It returns "" if the pass has finished, or if no
+// MonthDueForStorageScan returns the current month if MonthlyStorageScan still has to run for it. It returns "" if the pass has finished, or if no
 // registry proof has yet confirmed that the month has begun.
-func (m *UsageMeter) DueMonth(ctx context.Context) (string, error) {
+func (m *UsageMeter) MonthDueForStorageScan(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
 	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months
 		return "", nil
@@ -135,8 +135,8 @@ func (m *UsageMeter) DueMonth(ctx context.Context) (string, error) {
 	return month, nil
 }
 
-// MonthlyPassStages returns the stages of MonthlyPass for the given month.
-func (m *UsageMeter) MonthlyPassStages(month string) []storewalk.Stage {
+// MonthlyStorageScanStages returns the stages of MonthlyStorageScan for the given month.
+func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
 	record := storewalk.NewPrefixStage(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var a rows.Account
@@ -152,10 +152,10 @@ func (m *UsageMeter) MonthlyPassStages(month string) []storewalk.Stage {
 	return []storewalk.Stage{record, finish}
 }
 
-// RecordPeakStorage records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyPass has
+// RecordPeakStorage records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyStorageScan has
 // already finished.
 func (m *UsageMeter) RecordPeakStorage(ctx context.Context, holder registry.ID) error {
-	if month, err := m.DueMonth(ctx); month == "" {
+	if month, err := m.MonthDueForStorageScan(ctx); month == "" {
 		return err
 	}
 	m.Add(holder, 0, 0)

@@ -133,7 +133,7 @@ func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error
 // Items are purged oldest first, so freedAt adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
 	// An item is purged TrashRetention after its deletion. After the store has lost writes, that wait restarts for all items.
-	waitStart := rollback.ReadLossHistory(t).PurgeHoldStart()
+	waitStart := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()
 	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""
 	for over.AnyPositive() {

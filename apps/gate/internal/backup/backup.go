@@ -116,7 +116,7 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 			// Restore rejects malformed CBOR, so wrap a damaged row in a CBOR byte string. The row can then be restored, and is
 			// still recognised as damaged.
 			if err := cbor.Wellformed(value); err != nil {
-				s.LogDamaged(key, err)
+				s.LogDamagedRow(key, err)
 				value, _ = cbor.Marshal(value)
 			}
 

@@ -76,7 +76,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
-// Migrate fills an empty store from the backup of a read-only gate, as gate.Migrate describes.
+// Migrate fills an empty store from the backup of a read-only gate, as gate.MigrateFromBackup describes.
 func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Result, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -200,7 +200,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := rows.CheckFormat("the backup", h.Format, rows.FormatNewest); err != nil {
+	if err := rows.CheckFormatVersion("the backup", h.Format, rows.FormatNewest); err != nil {
 		return err
 	}
 

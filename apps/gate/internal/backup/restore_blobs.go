@@ -33,7 +33,7 @@ func (r *restore) copyBlobs(ctx context.Context) error {
 		return err
 	}
 
-	for r.backup.Kind != frames.KindEnd {
+	for r.backup.Kind != frames.EndFrameKind {
 		if err := r.copyBlob(ctx, erased); err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 // checkBlobs compares each restored file with the size and digest in its row, and counts those that differ.
 func (r *restore) checkBlobs(ctx context.Context) error {
 	damages := &damage.Tracker{Store: r.store, Blobs: r.blobs, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
-	if err := damage.NewIntegrityCheck(damages).RunAll(ctx); err != nil {
+	if err := damage.NewIntegrityCheck(damages).CheckAllFiles(ctx); err != nil {
 		return err
 	}
 

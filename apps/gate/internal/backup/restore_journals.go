@@ -64,7 +64,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	// customer's files are not restored from this backup.
 	if r.result.Files {
 		for _, passport := range r.erasing {
-			if err := erase.Replay(ctx, r.store, time.Now, passport); err != nil {
+			if err := erase.ReplayErasure(ctx, r.store, time.Now, passport); err != nil {
 				return err
 			}
 		}
@@ -108,7 +108,7 @@ func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix
 // instead.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
-	for _, j := range r.result.Journals() {
+	for _, j := range r.result.JournalReports() {
 		if r.migrating && j.State == JournalShort {
 			return fmt.Errorf("the revocation journal has %d bytes, but had %d at the backup: "+
 				"point the setting 'revocations' to the journal of the old, read-only gate", j.Size, j.SizeAtBackup)

@@ -33,9 +33,9 @@ type JournalReport struct {
 	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not record it
 }
 
-// Journals returns a report for each revocation journal that was in use in the hour before the backup. It also reports each
+// JournalReports returns a report for each revocation journal that was in use in the hour before the backup. It also reports each
 // journal passed to the restore that was created or has grown since the backup. The result is sorted by ID.
-func (r Result) Journals() []JournalReport {
+func (r Result) JournalReports() []JournalReport {
 	if r.journals == nil {
 		return nil
 	}
@@ -75,7 +75,7 @@ func longestByID(journals []journalInput) map[string]journalInput {
 	return longest
 }
 
-// reportJournals builds the reports that Result.Journals returns.
+// reportJournals builds the reports that Result.JournalReports returns.
 func (r *restore) reportJournals(ctx context.Context, given map[string]journalInput) error {
 	needed, err := r.neededJournals(ctx, given)
 	if err != nil {

@@ -94,7 +94,7 @@ func DecodeFileVersion(key string, value []byte) (v FileVersion, ok bool) {
 // readVersion returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
 // another blob.
 func readVersion(t *rows.Txn, key, blob string) (v FileVersion, holder registry.ID, ok bool) {
-	value, found := t.Bytes(key)
+	value, found := t.GetBytes(key)
 	v, ok = DecodeFileVersion(key, value)
 	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
@@ -136,9 +136,9 @@ func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser,
 	return content, asDamage(err)
 }
 
-// VerifyForRead runs the checks that are cheap enough for every read: a small file's digest, or a large file's size. It returns
+// VerifyBeforeServing runs the checks that are cheap enough for every read: a small file's digest, or a large file's size. It returns
 // the content. If the blob is damaged, the error is a Kind.
-func VerifyForRead(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
+func VerifyBeforeServing(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
 	if f.Size < 0 || f.Size > MaxSizeVerifiedBeforeSend {
 		size, err := content.Seek(0, io.SeekEnd)
 		if err == nil && size != f.Size {

@@ -35,8 +35,8 @@ func NewIntegrityCheck(d *Tracker) *IntegrityCheck {
 	return &IntegrityCheck{Tracker: d, pace: checkPace{workers: 1}}
 }
 
-// RunAll checks every file once. It continues after an error, and returns the first error.
-func (s *IntegrityCheck) RunAll(ctx context.Context) (failure error) {
+// CheckAllFiles checks every file once. It continues after an error, and returns the first error.
+func (s *IntegrityCheck) CheckAllFiles(ctx context.Context) (failure error) {
 	for after := ""; ; {
 		next, err := s.page(ctx, after)
 		failure = cmp.Or(failure, err)
@@ -133,7 +133,7 @@ func (s *IntegrityCheck) checkRow(ctx context.Context, key string, value, buffer
 func addChecksum[V any](ctx context.Context, s *IntegrityCheck, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := rows.DecodeRow(key, value, &row); err != nil {
-		s.Store.LogDamaged(key, err)
+		s.Store.LogDamagedRow(key, err)
 		return nil
 	}
 
@@ -142,7 +142,7 @@ func addChecksum[V any](ctx context.Context, s *IntegrityCheck, key string, valu
 	}
 
 	err := s.Store.Update(ctx, lock(&row), func(t *rows.Txn) error {
-		if current, _ := t.Bytes(key); string(current) == string(value) {
+		if current, _ := t.GetBytes(key); string(current) == string(value) {
 			t.Put(key, &row)
 		}
 		return nil

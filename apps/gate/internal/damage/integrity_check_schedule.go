@@ -98,7 +98,7 @@ func (s *BackgroundIntegrityCheck) recheckDamaged(ctx context.Context) error {
 // its lease. A new pass is also due if the last pass's start time is in the future.
 func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheckProgress) bool {
 	if row.After != "" {
-		return !row.Lease.HeldByOther(s.journal, s.Now())
+		return !row.Lease.IsHeldByAnotherGate(s.journal, s.Now())
 	}
 	age := s.Now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
 	return age >= s.period || age < -rows.LeaseTTL

@@ -8,7 +8,7 @@ import (
 )
 
 // However large the vault is, the integrity check's pauses add up to at most a quarter of the time between two checks.
-func TestTotalPauseIsAtMostQuarterOfCheckInterval(t *testing.T) {
+func TestIntegrityCheckPausesAreBounded(t *testing.T) {
 	const week = 7 * 24 * time.Hour
 	for _, size := range []rows.Usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {
 		pace := paceFor(size, week)

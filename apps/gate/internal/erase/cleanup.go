@@ -27,7 +27,7 @@ type Cleanup struct {
 	Provider registry.ID
 	Orphans  *files.OrphanFinder
 	Deleter  *files.Deleter
-	Wiper    storage.Wiper // may be nil
+	Wiper    storage.DeletedValueWiper // may be nil
 	Now      func() time.Time
 	Log      *slog.Logger
 }
@@ -49,8 +49,8 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
-// Passes returns the two cleanup passes: one scans the store, and the other scans the file storage.
-func (c *Cleanup) Passes() []storewalk.Pass {
+// StoreScans returns the two cleanup passes: one scans the store, and the other scans the file storage.
+func (c *Cleanup) StoreScans() []storewalk.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
 	inFiles.Hold = c.Deleter.CheckAllowed
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
@@ -61,7 +61,7 @@ func (c *Cleanup) Passes() []storewalk.Pass {
 func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
-		if last.Items >= files.SmallStoreLimit && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
+		if last.Items >= files.SmallStoreThreshold && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
 		if waiting, err := c.Store.HasRows(ctx, queue); !waiting {

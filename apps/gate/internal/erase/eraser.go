@@ -37,7 +37,7 @@ type Eraser struct {
 // If the error is grants.ErrUndecided, the files are deleted, but the grants and the empty folders remain until a job can verify
 // the passport with its registry.
 func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
-	err := er.MarkErasing(ctx, passport)
+	err := er.MarkErasureStarted(ctx, passport)
 	if errors.Is(err, vault.NotFound) {
 		return false, nil
 	}
@@ -57,8 +57,8 @@ func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, 
 	return true, cmp.Or(err, ending)
 }
 
-// MarkErasing blocks a customer, and records the erasure in the revocation journal.
-func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
+// MarkErasureStarted blocks a customer, and records the erasure in the revocation journal.
+func (er *Eraser) MarkErasureStarted(ctx context.Context, passport registry.ID) error {
 	return accounts.UpdateCustomer(ctx, er.Store, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return nil
@@ -69,12 +69,12 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		// The journal may contain an entry that blocks this passport. Record an unblock entry, so that a replay does not block
 		// the customer if they join again.
 		if a.BlockAct != 0 {
-			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.HashedAlias(string(passport))})
+			journal.QueueEntryWithNextCounter(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.HashedAlias(string(passport))})
 		}
 
 		// The alias changes if the customer joins again, so replaying this entry does not erase their new data.
 		alias := accounts.ReadCustomer(t, passport).Alias(passport)
-		counter := journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
+		counter := journal.QueueEntryWithNextCounter(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
 
 		a.Blocked = true
 		a.Erasing = true
@@ -101,7 +101,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 		return err
 	}
 
-	ending := er.Grants.EndBeforeFolderRemoval(ctx, passport, grants.AllFolders)
+	ending := er.Grants.EndGrantsBeforeFolderRemoval(ctx, passport, grants.AllFolders)
 	undecided := errors.Is(ending, grants.ErrUndecided)
 	if ending != nil && !undecided {
 		return ending
@@ -123,7 +123,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	if err := e.run(ctx); err != nil {
 		return err
 	}
-	return er.Lookups.Forget(passport)
+	return er.Lookups.RemoveFromCaches(passport)
 }
 
 // EraseUnknown erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's

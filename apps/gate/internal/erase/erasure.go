@@ -36,10 +36,10 @@ type erasure struct {
 	replayed bool
 }
 
-// Replay removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is still live
+// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is still live
 // after the journal replay shows that the original erasure was still waiting to verify the passport. In that case, Replay removes
 // only the files, and leaves the rest to a job.
-func Replay(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
+func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
 	if err != nil {
@@ -107,7 +107,7 @@ func (e erasure) dropFiles(ctx context.Context) error {
 
 func (e erasure) dropFilesBatch(t *rows.Txn) (done bool) {
 	for _, p := range t.FoldersOf(e.holder) {
-		if t.DeleteBatch(rows.PrefixDamage+rows.PrefixFile+p.Path+"/") || !e.trash.DropFiles(t, p) {
+		if t.DeleteBatch(rows.PrefixDamage+rows.PrefixFile+p.Path+"/") || !e.trash.PurgeFileBatch(t, p) {
 			return false
 		}
 	}
@@ -119,7 +119,7 @@ func (e erasure) dropTrashBatch(t *rows.Txn) bool {
 	prefix := rows.PrefixTrash + string(e.holder) + "/"
 	for _, d := range rows.Scan[rows.TrashItem](t, prefix, "", rows.PageSize) {
 		if d.Value.File.Blob != "" { // otherwise the item is a whole folder
-			e.trash.DropFile(t, e.holder, d.Value.File)
+			e.trash.ReleaseFileStorage(t, e.holder, d.Value.File)
 		}
 	}
 	return t.DeleteBatch(prefix) || t.DeleteBatch(rows.PrefixDamage+prefix)
@@ -145,7 +145,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 
 		// First delete the damage rows of the folder's files. When none is left, delete the folder itself.
 		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
-			e.trash.DropFolder(t, p)
+			e.trash.PurgeFolderBatch(t, p)
 		}
 		rewindIntegrityCheck(t, rows.PrefixFile+p.Path+"/")
 		return true
@@ -185,7 +185,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	t.Get(rows.PrefixGrantTexts+key, &signed)
 
 	if row.IsLive() {
-		journal.ApplyEnding(t, journal.GrantEnding{Grant: name}, &row)
+		journal.ApplyGrantEnding(t, journal.GrantEnding{Grant: name}, &row)
 		t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, key) // signs the receipt of the revocation
 	}
 
@@ -212,7 +212,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 
 	for _, remains := range t.LeftoverFoldersOf(e.holder) {
 		if remains.Value == rows.LeftByMove { // by now the folder is deleted, or tracked by a claim
-			t.DeleteLeftovers(e.holder, remains.Key)
+			t.ForgetLeftoverFolder(e.holder, remains.Key)
 		}
 	}
 	if e.replayed { // the original erasure may have missed a folder; the journal releases the claims of the rest

@@ -56,7 +56,7 @@ func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p ro
 		passedOn := hasRival && c.State == rows.ClaimReleased // the journal shows that the folder has a new owner
 		if keep && !passedOn && c.Name == "" {
 			c.Name = folder
-			journal.RecordClaim(t, c, rows.ClaimUncertain, er.Now())
+			journal.RecordFolderClaim(t, c, rows.ClaimUncertain, er.Now())
 		}
 		return nil
 	})

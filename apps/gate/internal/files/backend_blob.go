@@ -66,7 +66,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileL
 
 	var f rows.File
 	err := s.Store.View(r.Context(), func(t *rows.Txn) error {
-		if !rows.GetCached(t, rows.PrefixFile+at.Route(), &f) {
+		if !rows.GetCached(t, rows.PrefixFile+at.RelativeURLPath(), &f) {
 			return rows.ErrNoFile
 		}
 		return nil
@@ -80,7 +80,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileL
 	switch {
 	case !damaged:
 		return err
-	case !s.Damages.RecordDamage(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
+	case !s.Damages.RecordDamage(r.Context(), rows.PrefixFile+at.RelativeURLPath(), f.Blob, why): // replaced or removed meanwhile
 		return rows.ErrNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
@@ -92,7 +92,7 @@ func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.File
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxSizeVerifiedBeforeSend {
 		var m damage.Row
-		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
+		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.RelativeURLPath(), &m); err != nil {
 			return err
 		}
 		if m.Blob == f.Blob && m.Why == damage.WrongDigest {
@@ -105,7 +105,7 @@ func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.File
 		return err
 	}
 	defer blob.Close()
-	content, err := damage.VerifyForRead(f, blob)
+	content, err := damage.VerifyBeforeServing(f, blob)
 	if err != nil {
 		return err
 	}
@@ -136,12 +136,12 @@ func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuer
 	}
 
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
-		anyDamaged := len(rows.Scan[rows.RawValue](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
+		anyDamaged := len(rows.Scan[rows.RawValue](t, rows.PrefixDamage+rows.PrefixFile+at.RelativeURLPath(), "", 1)) > 0
 		for len(l.Items) < maxItems {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
 			}
-			batch := storage.Scan[rows.File](&t.Txn, rows.PrefixFile+at.Route(), after, end, min(64, maxItems-len(l.Items)))
+			batch := storage.Scan[rows.File](&t.Txn, rows.PrefixFile+at.RelativeURLPath(), after, end, min(64, maxItems-len(l.Items)))
 			if len(batch) == 0 {
 				return nil
 			}
@@ -153,7 +153,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuer
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
 				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (damage.Row{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
+				} else if m := (damage.Row{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.RelativeURLPath()+e.Key, &m) {
 					item.Damaged = m.Blob == e.Value.Blob
 				}
 
@@ -383,7 +383,7 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.FileLocation) error {
 		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", rows.NoLimit) {
 			if e.Value.Path == at.Path && e.Value.Name == at.Name {
 				t.Delete(prefix + e.Key)
-				s.Trash.DropFile(t, at.Holder, e.Value.File)
+				s.Trash.ReleaseFileStorage(t, at.Holder, e.Value.File)
 				found = true
 			}
 		}
@@ -393,7 +393,7 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.FileLocation) error {
 			return rows.ErrNoFile
 		}
 		// The removal is journalled, so that a restore repeats it.
-		journal.RecordEntry(t, at.Holder, s.Now(), journal.NewEntry(p, journal.EntryRemove, at.Name))
+		journal.QueueEntryWithNextCounter(t, at.Holder, s.Now(), journal.NewEntry(p, journal.EntryRemove, at.Name))
 		return nil
 	})
 }

@@ -21,11 +21,11 @@ import (
 // UpstreamBackend is the Backend of a gate whose files are on an upstream WebDAV or Solid server. The gate's store holds only a
 // row for each customer's folder, and a revision number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks the same as an upstream with no files. To distinguish the two, RecordFolder remembers
+// An upstream that has lost its disk looks the same as an upstream with no files. To distinguish the two, RecordFolderExistence remembers
 // folders that were seen at the upstream, and the verify method fails if all of them are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
-// Values for the last argument of RecordFolder. They say whether the caller expects the folder to exist at the upstream.
+// Values for the last argument of RecordFolderExistence. They say whether the caller expects the folder to exist at the upstream.
 const (
 	ExpectFolder   = true
 	expectNoFolder = false
@@ -55,7 +55,7 @@ func (p UpstreamBackend) listAll(ctx context.Context, at rows.FileLocation) ([]u
 	if len(items) == 0 {
 		return nil, p.verify(ctx)
 	}
-	p.RecordFolder(ctx, at, ExpectFolder)
+	p.RecordFolderExistence(ctx, at, ExpectFolder)
 	return items, nil
 }
 
@@ -78,7 +78,7 @@ func (p UpstreamBackend) delete(ctx context.Context, at rows.FileLocation, check
 	}
 
 	// The folder may be gone now: a server backed by a bucket drops a folder with its last file.
-	p.RecordFolder(context.WithoutCancel(ctx), at, expectNoFolder)
+	p.RecordFolderExistence(context.WithoutCancel(ctx), at, expectNoFolder)
 	dropRevision(context.WithoutCancel(ctx), p.Store, at)
 	return nil
 }
@@ -99,7 +99,7 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	}
 
 	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
-	if err := p.Vault.Forward(checked, r, at.Route()); err != nil {
+	if err := p.Vault.Forward(checked, r, at.RelativeURLPath()); err != nil {
 		return wrapUpstreamError(err)
 	}
 	return checked.err
@@ -153,7 +153,7 @@ func (p UpstreamBackend) list(ctx context.Context, at rows.FileLocation, q listQ
 
 		// Omit the names that a client could not request through the gate, and count how many were omitted.
 		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.Name+item.Name, "/")) == nil
-		if !validAtGate || upstream.CheckPath(at.Route()+item.Name) != nil {
+		if !validAtGate || upstream.CheckPath(at.RelativeURLPath()+item.Name) != nil {
 			l.Omitted++
 			continue
 		}
@@ -168,7 +168,7 @@ func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.FileLocation)
 		return false, err
 	}
 
-	found, err := p.Vault.Has(ctx, at.Path+"/", at.Name)
+	found, err := p.Vault.HasExactName(ctx, at.Path+"/", at.Name)
 	if err == nil && !found {
 		return false, p.verify(ctx)
 	}
@@ -188,7 +188,7 @@ func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.F
 	}
 
 	// Companies may have subscribed to changes of this file.
-	if err := p.Store.RecordChange(r.Context(), at); err != nil {
+	if err := p.Store.RecordFileChange(r.Context(), at); err != nil {
 		return err
 	}
 
@@ -242,7 +242,7 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 	}
 	f, created, err := p.Vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
-		p.RecordFolder(ctx, at, ExpectFolder)
+		p.RecordFolderExistence(ctx, at, ExpectFolder)
 		recordRevision(context.WithoutCancel(ctx), p.Store, at, replaced, f, body.Sum())
 	}
 	return f, created, wrapUpstreamError(err)
@@ -267,7 +267,7 @@ func (p UpstreamBackend) add(ctx context.Context, at rows.FileLocation, body *up
 
 	done.prepare()
 	err := p.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		t.RecordChange(at)
+		t.RecordFileChange(at)
 		return done.commit(t)
 	})
 	if _, refused := errors.AsType[*grant.Error](err); refused { // never keep an appended file that has no receipt
@@ -280,7 +280,7 @@ func (p UpstreamBackend) remove(ctx context.Context, at rows.FileLocation) error
 	if err := p.delete(ctx, at, nil); err != nil {
 		return err
 	}
-	return p.Store.RecordChange(ctx, at)
+	return p.Store.RecordFileChange(ctx, at)
 }
 
 func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) error {
@@ -301,10 +301,10 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 		return err
 	}
 
-	err = p.Vault.RemoveAll(ctx, at.Route())
+	err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
 	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil { // the deletion freed room for the test
 		doubt = nil
-		err = p.Vault.RemoveAll(ctx, at.Route())
+		err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
 	}
 	if doubt != nil { // the deletion may have worked, but the gate cannot verify it
 		return p.recordLeftovers(ctx, folder, at.Path, doubt)

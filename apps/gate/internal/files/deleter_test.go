@@ -49,7 +49,7 @@ func TestDeleterRechecksPermissionBeforeEachBlob(t *testing.T) {
 }
 
 // This deleter has no upstream or backend to call, so any attempt to reach one would panic.
-func TestDeleterOnHoldDoesNotContactUpstream(t *testing.T) {
+func TestDeleterDoesNotContactUpstreamIfDeletionIsForbidden(t *testing.T) {
 	d := NewDeleter(func(context.Context) error { return errCopy }, nil, nil, nil)
 
 	_, listErr := d.CheckEmpty(t.Context(), rows.Folder{Path: "s/a"})

@@ -58,10 +58,10 @@ func (fs *Service) Append(ctx context.Context, a *grants.Access, name string,
 	if err := body.LimitSize(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.Watch(fs.Access.ChecksDuringTransfer(ctx, a)) // aborts the upload if the grant ends
+	body.Watch(fs.Access.NewTransferChecks(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
-		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
+		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.FileExtension()
 	}
 	at = rows.FileLocation{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
 	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) }); err != nil {
@@ -98,7 +98,7 @@ func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 		if err := t.CheckWritable(at); err != nil {
 			return err
 		}
-		if err := fs.Access.Recheck(t, a); err != nil {
+		if err := fs.Access.ReauthorizeInTxn(t, a); err != nil {
 			return err
 		}
 

@@ -75,7 +75,7 @@ func (o *OrphanFinder) eachReference(ctx context.Context, fn func(name string)) 
 		} else if rest, ok := strings.CutPrefix(key, rows.PrefixStrandFolder+rows.GeneratedPathPrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
 		} else if strings.HasPrefix(key, rows.PrefixLeftovers) {
-			var cause rows.LeftoverReason
+			var cause rows.LeftoverFilesReason
 			if rows.DecodeRow(key, value, &cause) == nil && cause == rows.FailedDeletion {
 				return true // leave it an orphan, so that its deletion is retried
 			}
@@ -180,15 +180,15 @@ func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]
 	return found, err
 }
 
-// SmallStoreLimit is the number of rows, and of blobs, below which a full scan takes no noticeable time.
-const SmallStoreLimit = 2 * rows.PageSize
+// SmallStoreThreshold is the number of rows, and of blobs, below which a full scan takes no noticeable time.
+const SmallStoreThreshold = 2 * rows.PageSize
 
-// IsStoreSmall reports whether the store and the file storage both have fewer than SmallStoreLimit entries.
+// IsStoreSmall reports whether the store and the file storage both have fewer than SmallStoreThreshold entries.
 func (o *OrphanFinder) IsStoreSmall(ctx context.Context) (bool, error) {
 	count := 0
 	next := func() error {
 		count++
-		if count == SmallStoreLimit {
+		if count == SmallStoreThreshold {
 			return rows.ErrStopIteration
 		}
 		return nil
@@ -199,5 +199,5 @@ func (o *OrphanFinder) IsStoreSmall(ctx context.Context) (bool, error) {
 		count = 0
 		err = o.Blobs.ListFrom(ctx, "", func(string, string) error { return next() })
 	}
-	return err == nil, rows.IgnoreStop(err)
+	return err == nil, rows.IgnoreStopIteration(err)
 }

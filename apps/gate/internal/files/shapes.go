@@ -96,9 +96,9 @@ func listShapes(ctx context.Context, backend Backend, at rows.FileLocation, p gr
 	return l, nil
 }
 
-// NewRecordsFileName returns a new file name for appended records, built from the shape (record type) and month in the request's
+// GenerateRecordFileName returns a new file name for appended records, built from the shape (record type) and month in the request's
 // query. It returns "" if neither the query nor the grant has a shape.
-func NewRecordsFileName(query url.Values, p grant.Permission) (string, error) {
+func GenerateRecordFileName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"

@@ -90,9 +90,9 @@ func normalizeMixed(name string) string {
 
 func (s *BlobBackend) has(ctx context.Context, at rows.FileLocation) (bool, error) {
 	if at.IsFolder() {
-		return s.Store.HasRows(ctx, rows.PrefixFile+at.Route())
+		return s.Store.HasRows(ctx, rows.PrefixFile+at.RelativeURLPath())
 	}
-	return s.Store.Read(ctx, rows.PrefixFile+at.Route(), new(rows.RawValue))
+	return s.Store.Read(ctx, rows.PrefixFile+at.RelativeURLPath(), new(rows.RawValue))
 }
 
 func (p UpstreamBackend) has(ctx context.Context, at rows.FileLocation) (bool, error) {

@@ -38,7 +38,7 @@ const maxFolderRows = 10 * rows.PageSize
 // ExpectedUpstreamFolders returns up to maxFolders folders that the upstream should have.
 func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 	err := s.View(ctx, func(t *rows.Txn) error {
-		lossAcceptedUntil := t.LossAcceptedAt()
+		lossAcceptedUntil := t.FileLossAcceptedAt()
 		scanned := 0
 		for after := ""; len(known) < maxFolders && scanned < maxFolderRows; {
 			next := rows.Scan[int64](t, rows.PrefixFolderSeen, after, maxFolders-len(known))
@@ -61,7 +61,7 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string,
 	return known, err
 }
 
-// verify returns rollback.ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before
+// verify returns rollback.ErrDataMissing if the upstream has none of the known folders. Call it before a write, and before
 // trusting an upstream response that something does not exist.
 func (u UpstreamFolders) verify(ctx context.Context) error {
 	for {
@@ -85,25 +85,25 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return wrapUpstreamError(rollback.WrongStoreError(u.Now(), rollback.MissingData{Part: rollback.PartFiles, Cause: lostFolders}))
+			return wrapUpstreamError(rollback.DataMissingError(u.Now(), rollback.MissingData{Part: rollback.PartFiles, Cause: lostFolders}))
 		}
 	}
 }
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// RecordFolder updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored, because
+// RecordFolderExistence updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored, because
 // the next call tries again.
 //
-// The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion. RecordFolder is
+// The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion. RecordFolderExistence is
 // called after ordinary requests, so it queries the upstream only if the record differs from that guess. It always records the
 // upstream's response, never the guess.
-func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.FileLocation, expected bool) {
+func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.FileLocation, expected bool) {
 	var known bool
 	var folder string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
-		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.LossAcceptedAt()
+		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.FileLossAcceptedAt()
 		folder = t.UpstreamFolder(at.Path)
 		return nil
 	})
@@ -124,23 +124,23 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.FileLocation,
 		} else if live && !t.Account(at.Holder).Erasing {
 			// A folder that was last seen at or before the accepted loss is ignored. This folder exists, so record a time after
 			// the loss, even if the time of the loss is ahead of this gate's clock.
-			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.LossAcceptedAt()+1))
+			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.FileLossAcceptedAt()+1))
 		}
 		return nil
 	})
 }
 
-// RecordSampleFolders calls RecordFolder for the first few customers' folders. This initialises a store from an earlier release,
+// RecordExistenceOfFirstFolders calls RecordFolderExistence for the first few customers' folders. This initialises a store from an earlier release,
 // which recorded no upstream folders.
-func (u UpstreamFolders) RecordSampleFolders(ctx context.Context) {
-	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolder
+func (u UpstreamFolders) RecordExistenceOfFirstFolders(ctx context.Context) {
+	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolderExistence
 	for _, e := range first {
 		const expected = true
-		u.RecordFolder(ctx, rows.FileLocation{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
+		u.RecordFolderExistence(ctx, rows.FileLocation{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
 	}
 }
 
-// Check implements storage.Checker. It reports nothing for a gate without an upstream.
+// Check implements storage.HealthChecker. It reports nothing for a gate without an upstream.
 func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
 	if u.Vault == nil {
 		return nil, nil
@@ -150,7 +150,7 @@ func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
 	}
 
 	err := u.verify(ctx)
-	if errors.Is(err, rollback.ErrWrongStore) {
+	if errors.Is(err, rollback.ErrDataMissing) {
 		return []string{lostFolders + ". If the folders are lost, start the gate once with --accept-loss TIME/files"}, nil
 	}
 	if err == nil && u.Tester.failed.Load() {

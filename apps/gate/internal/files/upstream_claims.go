@@ -18,7 +18,7 @@ import (
 // IsFolderOwnerUncertain reports whether a claimed upstream folder may since have passed to another customer. That is possible if
 // a revocation journal was lost after the claim was last recorded. The argument "created" is the folder's creation time, or 0.
 func IsFolderOwnerUncertain(t *rows.Txn, c rows.FolderClaim, created int64) bool {
-	journalMissed := rollback.ReadLossHistory(t).PurgeHoldStart()
+	journalMissed := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()
 	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
 	return c.State == rows.ClaimUncertain || journalMissed != 0 && lastRecord <= journalMissed
 }

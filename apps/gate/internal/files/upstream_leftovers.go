@@ -27,8 +27,8 @@ func mayRemain(folders []string, why error) error {
 // recordLeftovers records that p's upstream folder may still have files, and returns ErrFilesMayRemain.
 func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, folder string, why error) error {
 	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		t.PutLeftovers(p.Holder, folder, rows.FailedDeletion)
-		journal.RecordClaim(t, t.ClaimOnFolder(p.Holder, folder), rows.ClaimLeftovers, u.Now())
+		t.RecordLeftoverFolder(p.Holder, folder, rows.FailedDeletion)
+		journal.RecordFolderClaim(t, t.ClaimOnFolder(p.Holder, folder), rows.ClaimLeftovers, u.Now())
 		return nil
 	})
 	if err != nil {
@@ -98,7 +98,7 @@ func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registr
 var errFailedEarlierTest = fmt.Errorf("%w before", errFailedTest)
 
 func (u UpstreamFolders) isGone(ctx context.Context, folder string) bool {
-	items, err := u.Vault.ListAll(ctx, folder)
+	items, err := u.Vault.ListIncludingInvalidNames(ctx, folder)
 	return err == nil && len(items) == 0 && u.verify(ctx) == nil
 }
 
@@ -116,7 +116,7 @@ func (u UpstreamFolders) ConfirmLeftoversDeleted(ctx context.Context, passport r
 		}
 		for _, c := range reservedClaims(t, passport) {
 			folders = append(folders, cmp.Or(c.Name, "a folder whose name was lost"))
-			journal.RecordClaim(t, c, rows.ClaimReleased, u.Now())
+			journal.RecordFolderClaim(t, c, rows.ClaimReleased, u.Now())
 		}
 		return nil
 	})

@@ -40,14 +40,14 @@ type testRequest struct {
 	result chan error // buffered, so that sending never blocks
 }
 
-// NewUpstreamTester returns a tester, which handles requests only while UpstreamFolders.RunTester is running.
+// NewUpstreamTester returns a tester, which handles requests only while UpstreamFolders.RunUpstreamTester is running.
 func NewUpstreamTester(log *slog.Logger) *UpstreamTester {
 	return &UpstreamTester{log: log, requests: make(chan testRequest), stopped: make(chan struct{})}
 }
 
-// RunTester tests the upstream whenever a result is needed, until ctx is cancelled. A test continues even if the request that
+// RunUpstreamTester tests the upstream whenever a result is needed, until ctx is cancelled. A test continues even if the request that
 // started it ends.
-func (u UpstreamFolders) RunTester(ctx context.Context) {
+func (u UpstreamFolders) RunUpstreamTester(ctx context.Context) {
 	defer close(u.Tester.stopped)
 
 	memory := cachedTest{paging: upstream.QuickPagingFiles}

@@ -178,7 +178,7 @@ func (ps *Service) assign(t *rows.Txn, passport registry.ID, id, folder string) 
 	if err := ps.claim(t, passport, folder); err != nil {
 		return "", err
 	}
-	t.DeleteLeftovers(passport, folder)
+	t.ForgetLeftoverFolder(passport, folder)
 
 	path = folder
 	if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
@@ -191,7 +191,7 @@ func (ps *Service) assign(t *rows.Txn, passport registry.ID, id, folder string) 
 
 // checkFree returns an error unless the folder can be assigned to the passport. The caller holds the lock rows.PrefixStrandFolder.
 func (ps *Service) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
-	if alias, left := t.OverlappingLeftovers(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
+	if alias, left := t.FindOverlappingLeftoverFolder(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
 		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the server log is %s: "+
 			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
 	}
@@ -212,7 +212,7 @@ func (ps *Service) claim(t *rows.Txn, passport registry.ID, folder string) error
 	if err := checkUnclaimed(t, passport, folder); err != nil {
 		return err
 	}
-	journal.RecordClaim(t, t.ClaimOnFolder(passport, folder), rows.ClaimAssigned, ps.Now())
+	journal.RecordFolderClaim(t, t.ClaimOnFolder(passport, folder), rows.ClaimAssigned, ps.Now())
 	return nil
 }
 
@@ -292,7 +292,7 @@ func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 	}
 
 	err = ps.Store.View(ctx, func(t *rows.Txn) error {
-		if t.HasLeftoversFromMove(p) {
+		if t.HasLeftoverFilesFromMove(p) {
 			return errLeftovers(t.UpstreamFolder(p.Path))
 		}
 		return nil
@@ -320,10 +320,10 @@ func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 			}
 
 			journal.ReleaseFolderClaim(t, p.Holder, t.UpstreamFolder(p.Path), ps.Now())
-			done = ps.Trash.DropFolder(t, current)
+			done = ps.Trash.PurgeFolderBatch(t, current)
 			if done {
 				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-				journal.RecordEntry(t, p.Holder, ps.Now(), journal.NewEntry(current, journal.EntryPurge, ""))
+				journal.QueueEntryWithNextCounter(t, p.Holder, ps.Now(), journal.NewEntry(current, journal.EntryPurge, ""))
 			}
 			return nil
 		})
@@ -351,7 +351,7 @@ func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound er
 			if c.State == rows.ClaimLeftovers {
 				return errLeftovers(folder)
 			}
-			journal.RecordClaim(t, c, rows.ClaimReleased, ps.Now())
+			journal.RecordFolderClaim(t, c, rows.ClaimReleased, ps.Now())
 			result = nil
 		}
 		return result

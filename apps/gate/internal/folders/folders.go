@@ -38,7 +38,7 @@ type Service struct {
 	Deleter     *files.Deleter // deletes files for background jobs
 	Acceptor    *AcceptanceSubmitter
 	Invitations *accounts.Invitations
-	Moves       *Moves
+	Moves       *MoveService
 	Now         func() time.Time
 	Limits      accounts.Limits
 }
@@ -107,7 +107,7 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	p.Act = a.Counter
 
 	if a.Erasing {
-		return rows.ErrBlocked
+		return rows.ErrCustomerBlocked
 	}
 	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).CheckGrowth(t, a, p.Usage); err != nil {
 		return err
@@ -117,7 +117,7 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 		c.Since = now.UnixMicro()
 		t.Put(rows.PrefixCustomer+string(p.Holder), c)
 	}
-	accounts.SetLeftVault(t, p.Holder, false, now)
+	accounts.SetCustomerAway(t, p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
@@ -182,7 +182,7 @@ func (ps *Service) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.Re
 			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest: // start the retention period
 			s.Missing = now.Unix()
-		case now.Sub(time.Unix(s.Missing, 0)) > accounts.TrashRetention && holder.IsFinal(now):
+		case now.Sub(time.Unix(s.Missing, 0)) > accounts.TrashRetention && holder.IsLastChangeFinal(now):
 			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}
@@ -217,7 +217,7 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path stri
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
 		if t.Get(rows.PrefixStrandFolder+path, &p) && p.Deleted != "" {
 			_, hasNewOwner := t.ConflictingClaim(p.Holder, t.UpstreamFolder(p.Path))
-			keepFolder = hasNewOwner || t.HasLeftoversFromMove(p)
+			keepFolder = hasNewOwner || t.HasLeftoverFilesFromMove(p)
 		}
 		return nil
 	})
@@ -274,7 +274,7 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 
 	endGrants := ps.Grants.RevokeAll
 	if by == journal.DeletedByProvider {
-		endGrants = ps.Grants.EndBeforeFolderRemoval
+		endGrants = ps.Grants.EndGrantsBeforeFolderRemoval
 	}
 	if err := endGrants(ctx, p.Holder, p.Path); err != nil {
 		return false, err
@@ -286,15 +286,15 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 		if current, ok := t.FolderOf(p.Holder, p.Path); ok && done {
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
 			entry.Version = by // for a folder, this field records who deleted it
-			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
+			current.Act = journal.QueueEntryWithNextCounter(t, p.Holder, ps.Now(), entry)
 			ps.Trash.DeleteFolder(t, current, by)
 		} else if p.Deleted != "" && by == journal.DeletedByMove && !a.Erasing {
 			// An earlier deletion of the folder may have failed at the upstream.
-			t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
+			t.RecordLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 		}
 
-		if done && by == journal.DeletedByMove && t.HasLeftoversFromMove(p) {
-			journal.RecordClaim(t, t.ClaimOnFolder(p.Holder, t.UpstreamFolder(p.Path)), rows.ClaimLeftovers, ps.Now())
+		if done && by == journal.DeletedByMove && t.HasLeftoverFilesFromMove(p) {
+			journal.RecordFolderClaim(t, t.ClaimOnFolder(p.Holder, t.UpstreamFolder(p.Path)), rows.ClaimLeftovers, ps.Now())
 		}
 		if by == journal.DeletedByProvider {
 			trash.MarkCustomerRemoved(t, p.Holder)
@@ -304,8 +304,8 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 	return done, err
 }
 
-// DropUnused permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a move.
-func (ps *Service) DropUnused(ctx context.Context, path string) error {
+// RemoveIfNeverUsed permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a move.
+func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 	var p rows.Folder
 	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
@@ -331,8 +331,8 @@ func (ps *Service) DropUnused(ctx context.Context, path string) error {
 		}
 
 		if !trash.HasTrashedFiles(t, current) { // none of its files is in the trash
-			ps.Trash.DropFolder(t, current)
-			accounts.MarkLeftIfNoFolders(t, p.Holder, ps.Now())
+			ps.Trash.PurgeFolderBatch(t, current)
+			accounts.MarkAwayIfNoFolders(t, p.Holder, ps.Now())
 		}
 		return nil
 	})
@@ -368,7 +368,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 		return nil
 	}
 
-	if err := ps.Guard.ReadVerified(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
+	if err := ps.Guard.ReadFromVerifiedStore(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
 	ps.Grants.ReissueFinalReceipts(ctx, all.Grants)

@@ -27,8 +27,8 @@ import (
 // This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass Assign's checks
 // twice: when the invitation is issued, and when it is redeemed.
 
-// MaxInvitedFolders is the maximum number of folders in one invitation.
-const MaxInvitedFolders = 16
+// MaxFoldersPerInvitation is the maximum number of folders in one invitation.
+const MaxFoldersPerInvitation = 16
 
 // InvitationBatch is a request for several invitations, which are stored in one transaction.
 type InvitationBatch struct {
@@ -51,8 +51,8 @@ type InvitationResult struct {
 	Refusal error
 }
 
-// Invite issues a batch of invitations, and returns a result for each request. A rejected request does not affect the others.
-func (ps *Service) Invite(ctx context.Context, b InvitationBatch) ([]InvitationResult, error) {
+// IssueInvitations issues a batch of invitations, and returns a result for each request. A rejected request does not affect the others.
+func (ps *Service) IssueInvitations(ctx context.Context, b InvitationBatch) ([]InvitationResult, error) {
 	if b.Valid <= 0 {
 		return nil, grant.Errorf(vault.Invalid,
 			"the invitation would be valid for %s: expected a positive duration, such as 48h", b.Valid)
@@ -94,7 +94,7 @@ func (ps *Service) checkFolders(ctx context.Context, b InvitationBatch, requests
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
 			for i, r := range requests {
-				requests[i].wasInvited = len(r.Folders) > 0 && ps.Invitations.HasAccount(t, r.Profile.Label)
+				requests[i].wasInvited = len(r.Folders) > 0 && ps.Invitations.ExistsForAccountLabel(t, r.Profile.Label)
 			}
 			return nil
 		})
@@ -157,8 +157,8 @@ func (ps *Service) normalise(r accounts.InvitationRequest, classes classNames) (
 	switch {
 	case !secretForm.MatchString(r.Secret):
 		return r, grant.Errorf(vault.Invalid, "the secret is invalid: expected 26 to 64 random characters of a-z and 0-9")
-	case len(r.Folders) > MaxInvitedFolders:
-		return r, grant.Errorf(vault.Invalid, "an invitation can have at most %d folders", MaxInvitedFolders)
+	case len(r.Folders) > MaxFoldersPerInvitation:
+		return r, grant.Errorf(vault.Invalid, "an invitation can have at most %d folders", MaxFoldersPerInvitation)
 	case len(r.Folders) > 0 && !ps.Moves.Upstream:
 		return r, grant.Errorf(vault.Invalid,
 			"this gate has no upstream, and so no existing folders: set 'upstream', or invite without them")
@@ -249,7 +249,7 @@ func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r
 		return redeemed, err
 	}
 	// After a rollback, the store may show a used code as open until the guard has replayed the revocation journal.
-	if err := ps.Guard.ReadVerified(ctx, func() error { return nil }); err != nil {
+	if err := ps.Guard.ReadFromVerifiedStore(ctx, func() error { return nil }); err != nil {
 		return redeemed, err
 	}
 
@@ -264,7 +264,7 @@ func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r
 
 		redeemed.Places = invitedFolders(t, holder.ID, folders)
 		if len(redeemed.Places) == 0 {
-			return accounts.ErrBadCode
+			return accounts.ErrInvalidInvitationCode
 		}
 		return nil
 	})
@@ -273,7 +273,7 @@ func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r
 	}
 
 	for _, p := range redeemed.Places {
-		ps.Moves.Folders.RecordFolder(ctx, rows.FileLocation{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
+		ps.Moves.Folders.RecordFolderExistence(ctx, rows.FileLocation{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
 	}
 	return redeemed, nil
 }

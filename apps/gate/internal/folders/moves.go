@@ -15,13 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Moves records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in the row of the strand's
+// MoveService records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in the row of the strand's
 // folder. The holder's wallet drives the move: the gate contacts no other gate, and a move never times out.
 //
 // The wallet requests a folder from the new vault, and names the source (From) and the space needed (Room). It tells the old
 // vault the destination (To), and freezes the old folder, which then refuses writes. After copying the files, the wallet tells
 // the new vault that the copy is complete. Cancel clears To and unfreezes the folder.
-type Moves struct {
+type MoveService struct {
 	Store        rows.Store
 	Limits       accounts.Limits
 	MaxFileBytes int64
@@ -40,8 +40,8 @@ func checkEnd(member string, e vault.End) error {
 	return nil
 }
 
-// CheckMove rejects a request that combines several steps of a move, or lacks a field that its step needs.
-func CheckMove(r vault.PlaceRequest) error {
+// ValidateMoveRequest rejects a request that combines several steps of a move, or lacks a field that its step needs.
+func ValidateMoveRequest(r vault.PlaceRequest) error {
 	var none vault.End
 	steps := 0
 	for _, given := range []bool{r.Disclosure != "", r.From != none, r.To != none, r.Cancel, r.Arrived} {
@@ -74,7 +74,7 @@ func CheckMove(r vault.PlaceRequest) error {
 // applyRequest applies a holder's create-folder request to p, and stores p. If r.From is set, the folder becomes the destination
 // of a move, provided that the holder's quota has room. Any such request unfreezes the folder, because the holder is about to
 // write to it.
-func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Folder, r vault.PlaceRequest) error {
+func (ms *MoveService) applyRequest(t *rows.Txn, p *rows.Folder, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
@@ -99,7 +99,7 @@ func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Folder, r vault.PlaceRequest)
 }
 
 // checkRoom checks that a folder can grow to the size of room. It reserves nothing.
-func (ms *Moves) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
+func (ms *MoveService) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
 	if room.Largest > ms.MaxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
 			ms.MaxFileBytes, room.Largest)
@@ -118,7 +118,7 @@ func (ms *Moves) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
 
 // ApplyStep applies one step of a move to an existing folder. It holds the holder's lock, which every write also takes to commit.
 // No write can therefore be acknowledged after the folder is frozen.
-func (ms *Moves) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, id string, r vault.PlaceRequest) (vault.Place, error) {
+func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, id string, r vault.PlaceRequest) (vault.Place, error) {
 	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
 		return vault.Place{}, err
 	}
@@ -149,7 +149,7 @@ func (ms *Moves) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, 
 
 // allow returns an error if the upstream has failed the gate's test and the step would start a move or freeze the source folder.
 // Steps that unfreeze a folder or end a move are always allowed.
-func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
+func (ms *MoveService) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End
 	if !ms.Upstream || r.From == none && r.To == none {
 		return nil
@@ -173,7 +173,7 @@ func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vau
 
 // RemoveCopiedFiles deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
 // names. Without an upstream it deletes nothing, since the files go into the trash with their folder.
-func (ms *Moves) RemoveCopiedFiles(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
+func (ms *MoveService) RemoveCopiedFiles(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
 	if len(r.Names) > vault.MaxCopied {
 		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
 	}
@@ -196,7 +196,7 @@ func (ms *Moves) RemoveCopiedFiles(ctx context.Context, holder registry.ID, id s
 }
 
 // CheckWritable returns an error if a target's folder does not exist or is frozen.
-func (ms *Moves) CheckWritable(ctx context.Context, at rows.FileLocation) error {
+func (ms *MoveService) CheckWritable(ctx context.Context, at rows.FileLocation) error {
 	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) })
 }
 

@@ -71,7 +71,7 @@ func (nf *Feed) count(ctx context.Context, key string) error {
 		}
 
 		t.Delete(rows.PrefixUncounted + key)
-		if refusal == nil && nf.Access.Recheck(t, a) == nil {
+		if refusal == nil && nf.Access.ReauthorizeInTxn(t, a) == nil {
 			nf.addChanges(t, a.Name, row.Content.Grantee.ID, n)
 		}
 		return nil
@@ -90,7 +90,7 @@ func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n 
 	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
 	t.Put(rows.PrefixChangeCount+string(name), row)
 	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
-	t.Notify(company)
+	t.QueueNotification(company)
 }
 
 // Cursor holds a company's positions in its list of receipts and in its list of changes. It also holds the time of the last
@@ -121,7 +121,7 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 	changed := rows.PrefixGrantFeed + string(company)
 	read := func(t *rows.Txn) error {
 		cursor := after
-		restored := strconv.FormatInt(nf.Guard.LastRestore(), 10)
+		restored := strconv.FormatInt(nf.Guard.LastRestoreTime(), 10)
 		var newest int64
 		t.Get(changed+"~", &newest) // this row holds the time of the list's last entry
 
@@ -164,7 +164,7 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 		return nil
 	}
 
-	err := nf.Guard.ReadVerified(ctx, func() error { return nf.Store.View(ctx, read) })
+	err := nf.Guard.ReadFromVerifiedStore(ctx, func() error { return nf.Store.View(ctx, read) })
 	return n, err
 }
 

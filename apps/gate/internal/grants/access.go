@@ -78,16 +78,16 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 		switch p := (rows.Folder{}); {
 		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
-			p = t.MergeAllFolders(content.Iss)
-			f.Strands = p.GrantStrands()
+			p = t.FolderWithAllStrands(content.Iss)
+			f.Strands = p.StrandsForGrantCheck()
 		case rows.GetCached(t, rows.PrefixStrandFolder+f.Path, &p) && p.BelongsTo(content.Iss):
-			f.Strands = p.GrantStrands()
+			f.Strands = p.StrandsForGrantCheck()
 		}
 
 		rows.GetCached(t, a.accessesKey(), &f.Accesses)
 		return nil
 	}
-	if err := ac.Guard.ReadVerified(ctx, func() error { return ac.Store.View(ctx, gather) }); err != nil {
+	if err := ac.Guard.ReadFromVerifiedStore(ctx, func() error { return ac.Store.View(ctx, gather) }); err != nil {
 		return nil, err
 	}
 
@@ -102,7 +102,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 	f.Holder = ac.Lookups.GetNotOlderThan(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
 	if !content.Open() {
 		company := ac.Lookups.Get(ctx, content.Grantee.ID)
-		f.Grantee = ac.Lookups.RefreshToEpoch(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)
+		f.Grantee = ac.Lookups.RefreshIfEpochBelow(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)
@@ -113,8 +113,8 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// ChoosePathContaining returns a "choose" callback for Authorize. The callback picks the grant path that contains the route.
-func ChoosePathContaining(route string) func([]string) string {
+// NewPathChooser returns a "choose" callback for Authorize. The callback picks the grant path that contains the route.
+func NewPathChooser(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
 			if rest, ok := strings.CutPrefix(route, path); ok && strings.HasPrefix(rest, "/") {
@@ -150,7 +150,7 @@ func (ac *Checker) AuthorizeAnonymousRead(ctx context.Context, route string) (*A
 	refusal := error(ErrNoToken)
 	for _, e := range open {
 		const noTokenKey = ""
-		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, ChoosePathContaining(route))
+		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, NewPathChooser(route))
 		if err == nil {
 			return a, nil
 		}
@@ -159,9 +159,9 @@ func (ac *Checker) AuthorizeAnonymousRead(ctx context.Context, route string) (*A
 	return nil, refusal
 }
 
-// Recheck repeats the check inside a transaction, since other requests may have changed the rows. If the caller has locked the
+// ReauthorizeInTxn repeats the check inside a transaction, since other requests may have changed the rows. If the caller has locked the
 // holder's passport, no revocation or other access can come between this check and the receipt.
-func (ac *Checker) Recheck(t *rows.Txn, a *Access) error {
+func (ac *Checker) ReauthorizeInTxn(t *rows.Txn, a *Access) error {
 	a.Row = rows.Grant{}
 	a.Facts.Accesses = grant.Accesses{}
 	rows.GetCached(t, rows.PrefixGrant+string(a.Name), &a.Row)
@@ -214,8 +214,8 @@ func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
 
 // refresh repeats the check against the current rows.
 func (ac *Checker) refresh(ctx context.Context, a *Access) error {
-	return ac.Guard.ReadVerified(ctx, func() error {
-		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.Recheck(t, a) })
+	return ac.Guard.ReadFromVerifiedStore(ctx, func() error {
+		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.ReauthorizeInTxn(t, a) })
 	})
 }
 
@@ -239,7 +239,7 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeReceiptTimeout)
 	defer cancel()
 	return ac.Store.Update(ctx, a.Row.Content.Iss, func(t *rows.Txn) error {
-		if err := ac.Recheck(t, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
+		if err := ac.ReauthorizeInTxn(t, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
 			return err
 		}
 		t.Presigned = signed
@@ -248,16 +248,16 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// ChecksDuringTransfer returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
+// NewTransferChecks returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
 // has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
-func (ac *Checker) ChecksDuringTransfer(ctx context.Context, a *Access) (ended, allowed func() error) {
+func (ac *Checker) NewTransferChecks(ctx context.Context, a *Access) (ended, allowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path
 	key := a.Facts.TokenKey
 
 	ended = func() error {
 		var row rows.Grant
-		return ac.Guard.ReadVerified(ctx, func() error {
+		return ac.Guard.ReadFromVerifiedStore(ctx, func() error {
 			err := ac.Store.View(ctx, func(t *rows.Txn) error {
 				rows.GetCached(t, rows.PrefixGrant+string(a.Name), &row)
 				return nil

@@ -115,12 +115,12 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 	// The check function runs grant.Check for each folder. Its argument looks up the company's record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.ResolvedRecord) error {
 		if !g.Open() {
-			company = gs.Lookups.RefreshToEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
+			company = gs.Lookups.RefreshIfEpochBelow(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
 			f.Grantee = company.PartyIfFresh(lookups.MaxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
-			f.Strands = p.GrantStrands()
+			f.Strands = p.StrandsForGrantCheck()
 			if err := grant.Check(&g.Content, &f); err != nil {
 				return err
 			}
@@ -129,7 +129,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 	}
 
 	err = check(gs.Lookups.Get)
-	if err != nil && gs.Lookups.MayLookUp(from) { // the wallet may have seen a newer record of the company
+	if err != nil && gs.Lookups.AllowLookup(from) { // the wallet may have seen a newer record of the company
 		err = check(gs.Lookups.GetFresh)
 	}
 	return f.Deposit, company, err
@@ -153,7 +153,7 @@ func (gs *Service) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 func (gs *Service) grantedFolders(ctx context.Context, holder *lookups.ResolvedRecord, g *grant.Grant) (all []rows.Folder, _ error) {
 	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
-			all = []rows.Folder{t.MergeAllFolders(holder.ID)}
+			all = []rows.Folder{t.FolderWithAllStrands(holder.ID)}
 			if all[0].StrandInRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
@@ -186,7 +186,7 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 
 	switch {
 	case a.Blocked:
-		return "", rows.ErrBlocked
+		return "", rows.ErrCustomerBlocked
 	case g.LinksAlone() && len(t.FoldersOf(holder.ID)) == 0: // the holder was erased since checkDeposit
 		return "", rows.ErrNotYourFolder
 	case t.Get(rows.PrefixGrantTexts+name, new(rows.RawValue)):
@@ -222,7 +222,7 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 		t.Put(rows.PrefixOpenGrant+path+" "+name, true)
 	}
 	if g.Allows(grant.Subscribe) {
-		t.Subscribe(g.Name, &g.Content)
+		t.SubscribeGrant(g.Name, &g.Content)
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.

@@ -60,7 +60,7 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 		// A company gets no notice of its own actions.
 		byCompany := t.Actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
 		if !byCompany {
-			t.Notify(row.Content.Grantee.ID)
+			t.QueueNotification(row.Content.Grantee.ID)
 		}
 	}
 	return text, nil
@@ -93,7 +93,7 @@ var ErrCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault c
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store has been restored since the grant's last receipt.
 func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
-	restored := rl.Guard.LastRestore()
+	restored := rl.Guard.LastRestoreTime()
 	if row.Restored >= restored {
 		return nil
 	}

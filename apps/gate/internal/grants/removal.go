@@ -38,11 +38,11 @@ var (
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
-// EndBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be AllFolders. It
+// EndGrantsBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be AllFolders. It
 // revokes a grant if the passport is gone, or still lists the removed strand. Otherwise the holder has moved away, so the grant
 // is not revoked. It is stopped with grant.StrandGone, once none of its strands remains in this vault. The error may be
 // ErrUndecided. With AllFolders, that happens only during a registry outage.
-func (gs *Service) EndBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
+func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil || len(live) == 0 {
 		return err
@@ -126,7 +126,7 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	lookup, cancel := context.WithTimeout(ctx, removalLookupTimeout)
 	defer cancel()
 	const fresh = true
-	p := gs.Lookups.Find(lookup, holder, fresh)
+	p := gs.Lookups.ResolveAndCache(lookup, holder, fresh)
 
 	var a rows.Account
 	if _, err := gs.Store.Read(ctx, rows.PrefixAccount+string(holder), &a); err != nil {
@@ -138,11 +138,11 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 		return nil, nil
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrRegistryTimeout
-	case p.IsRegistryUnreachable() && p.Unproved != lookups.ErrUnknownLog:
+	case p.IsRegistryUnreachable() && p.Unproved != lookups.ErrLogNotInTrustFile:
 		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Lookups.AddFailureCause(holder, err))
 	case err != nil:
 		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Lookups.AddFailureCause(holder, err))
-	case (p.Record != nil || p.Closed) && p.OlderThan(a):
+	case (p.Record != nil || p.Closed) && p.IsOlderThanStoredVersion(a):
 		return nil, fmt.Errorf("%w, and its registry shows an older version than this gate has seen", errUnusableResponse)
 	}
 	return p.Record, nil
@@ -169,7 +169,7 @@ func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name gran
 
 		ending := journal.GrantEnding{Grant: name, StrandGone: true}
 		journal.QueueEntry(t, journal.Entry{Ending: ending})
-		journal.ApplyEnding(t, ending, &row)
+		journal.ApplyGrantEnding(t, ending, &row)
 		t.Put(key, row)
 		return nil
 	})
@@ -180,7 +180,7 @@ func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name gran
 // qualifies.
 func listsStrand(t *rows.Txn, record *registry.Record, g *grant.Content, path string) bool {
 	if g.LinksAlone() {
-		all := t.MergeAllFolders(g.Iss)
+		all := t.FolderWithAllStrands(g.Iss)
 		return all.StrandInRecord(record) != nil
 	}
 	return slices.ContainsFunc(g.Paths, func(granted string) bool {

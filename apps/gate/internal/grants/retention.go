@@ -36,8 +36,8 @@ type oldGrant struct {
 	expires         int64
 }
 
-// Stages returns the walks that find and remove old grants.
-func (rt *Pruner) Stages() []storewalk.Stage {
+// ScanStages returns the walks that find and remove old grants.
+func (rt *Pruner) ScanStages() []storewalk.Stage {
 	stages := []storewalk.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.Keep != 0 {
 		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))

@@ -44,7 +44,7 @@ func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, e
 
 	// The first attempt ends the grant even if the signer is busy. Retry to get the receipt too, because the company learns of
 	// the ending only from the receipt.
-	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.On(errEndedUnsigned)}
+	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.IfErrorIs(errEndedUnsigned)}
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
 }
 
@@ -114,7 +114,7 @@ func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal
 	var signed rows.SignedGrantAndReceipts
 	key := string(ending.Grant)
 	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
-	err := gs.Guard.ReadVerified(ctx, func() error {
+	err := gs.Guard.ReadFromVerifiedStore(ctx, func() error {
 		row = rows.Grant{}
 		signed = rows.SignedGrantAndReceipts{}
 		return gs.Store.View(ctx, func(t *rows.Txn) error {
@@ -181,8 +181,8 @@ func (gs *Service) storeEnding(ctx context.Context, actor registry.ID, ending jo
 
 		endsNow := !row.Ended()
 		if endsNow {
-			journal.RecordEntry(t, row.Content.Iss, gs.Now(), journal.Entry{Ending: ending})
-			journal.ApplyEnding(t, ending, &row)
+			journal.QueueEntryWithNextCounter(t, row.Content.Iss, gs.Now(), journal.Entry{Ending: ending})
+			journal.ApplyGrantEnding(t, ending, &row)
 			t.Put(rows.PrefixGrant+key, row)
 		}
 

@@ -11,8 +11,8 @@ import (
 // This file records and replays claims (rows.FolderClaim) on upstream folders. A claim's journal entry has the kind EntryCancel and a
 // subject that matches no row, so that 0.21.0 gates skip it.
 
-// Claim returns the claim that an entry records, if it records one.
-func (e Entry) Claim() (_ rows.FolderClaim, ok bool) {
+// FolderClaim returns the claim that an entry records, if it records one.
+func (e Entry) FolderClaim() (_ rows.FolderClaim, ok bool) {
 	c := rows.FolderClaim{Customer: e.Name, Folder: e.Subject, State: rows.ClaimState(e.Version), Counter: e.Counter}
 	switch c.State {
 	case rows.ClaimAssigned, rows.ClaimLeftovers, rows.ClaimUncertain, rows.ClaimReleased:
@@ -21,9 +21,9 @@ func (e Entry) Claim() (_ rows.FolderClaim, ok bool) {
 	return c, false
 }
 
-// RecordClaim sets the state of a claim on an upstream folder, stores the claim, and queues its journal entry. A claim has its
+// RecordFolderClaim sets the state of a claim on an upstream folder, stores the claim, and queues its journal entry. A claim has its
 // own counter instead of using the account's, because an erased customer has no account.
-func RecordClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, now time.Time) {
+func RecordFolderClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, now time.Time) {
 	c.Counter = max(lockClaim(t, c).Counter+1, now.UnixMicro())
 	c.State = state
 	c.Reserved = state == rows.ClaimUncertain
@@ -37,15 +37,15 @@ func RecordClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, now tim
 
 // ReleaseFolderClaim records that an upstream folder no longer holds any of a passport's files.
 func ReleaseFolderClaim(t *rows.Txn, passport registry.ID, folder string, now time.Time) {
-	t.DeleteLeftovers(passport, folder)
+	t.ForgetLeftoverFolder(passport, folder)
 	if c := t.ClaimOnFolder(passport, folder); c.IsHeld() {
-		RecordClaim(t, c, rows.ClaimReleased, now)
+		RecordFolderClaim(t, c, rows.ClaimReleased, now)
 	}
 }
 
-// ReplayClaim stores a claim from the journal, unless the store already has that claim or a newer one. A store that lost the
+// ReplayFolderClaim stores a claim from the journal, unless the store already has that claim or a newer one. A store that lost the
 // claim also lost the folder's other rows, so the replayed claim reserves the folder.
-func ReplayClaim(ctx context.Context, s rows.Store, c rows.FolderClaim) (changed bool, _ error) {
+func ReplayFolderClaim(ctx context.Context, s rows.Store, c rows.FolderClaim) (changed bool, _ error) {
 	var stored rows.FolderClaim
 	if _, err := s.Read(ctx, c.Key(), &stored); err != nil || stored.Counter >= c.Counter {
 		return false, err

@@ -124,9 +124,9 @@ func NextAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 	return a.Counter
 }
 
-// RecordEntry queues an entry with the account's next counter, and returns that counter. The caller holds the account's
-// lock. RecordEntry writes the account, so the caller must read it again before changing it.
-func RecordEntry(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 {
+// QueueEntryWithNextCounter queues an entry with the account's next counter, and returns that counter. The caller holds the account's
+// lock. QueueEntryWithNextCounter writes the account, so the caller must read it again before changing it.
+func QueueEntryWithNextCounter(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 {
 	if e.Kind != EntryEndGrant {
 		e.Counter = NextAccountCounter(t, holder, now)
 	}

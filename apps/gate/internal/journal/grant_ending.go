@@ -32,8 +32,8 @@ func (ending GrantEnding) WouldChange(row *rows.Grant) bool {
 	return !row.Ended()
 }
 
-// ApplyEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
-func ApplyEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
+// ApplyGrantEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
+func ApplyGrantEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
 	if ending.WouldChange(row) {
 		RemoveGrantFromQuotaAndIndexes(t, ending.Grant, row)
 		row.Deposit = ending.ApplyTo(row.Deposit)
@@ -52,7 +52,7 @@ func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Gran
 	t.PutAccount(row.Content.Iss, a)
 
 	if row.Content.Allows(grant.Subscribe) {
-		t.Unsubscribe(name, &row.Content)
+		t.UnsubscribeGrant(name, &row.Content)
 	}
 	for _, path := range row.Content.Paths {
 		if row.Content.Open() {
@@ -61,9 +61,9 @@ func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Gran
 	}
 }
 
-// ReplayEnding applies an ending from the journal, and schedules a job that signs its receipt. If the store lacks the grant, it
+// ReplayGrantEnding applies an ending from the journal, and schedules a job that signs its receipt. If the store lacks the grant, it
 // still creates a row for it, so that nobody can deposit the grant again and revive it.
-func ReplayEnding(ctx context.Context, s rows.Store, ending GrantEnding) (changed bool, _ error) {
+func ReplayGrantEnding(ctx context.Context, s rows.Store, ending GrantEnding) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)
 	if _, err := s.Read(ctx, key, &row); err != nil || !ending.WouldChange(&row) {
@@ -77,7 +77,7 @@ func ReplayEnding(ctx context.Context, s rows.Store, ending GrantEnding) (change
 			return nil
 		}
 
-		ApplyEnding(t, ending, &row)
+		ApplyGrantEnding(t, ending, &row)
 		t.Put(key, row)
 		if known && row.Ended() {
 			t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, string(ending.Grant))

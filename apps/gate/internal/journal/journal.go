@@ -57,7 +57,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 	}
 
 	// Gates of every release lock this separate file, not the journal itself.
-	lock := flock.New(path+".lock", flock.SetFlag(fileowner.LockFlags))
+	lock := flock.New(path+".lock", flock.SetFlag(fileowner.LockFileOpenFlags))
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)
 	} else if !locked {
@@ -84,7 +84,7 @@ func ReadHeader(r *bufio.Reader) (id string, _ error) {
 	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
 		return "", errors.New("this is not a gate's file of revocations: check the path of the journal")
 	}
-	return id, rows.CheckFormat("the journal", version, rows.FormatFirst)
+	return id, rows.CheckFormatVersion("the journal", version, rows.FormatFirst)
 }
 
 // Append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.

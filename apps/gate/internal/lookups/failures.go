@@ -14,9 +14,9 @@ import (
 // This file remembers why the last fetch from each registry failed. A result that the resolver serves from its cache does not
 // include that cause.
 
-// ErrUnknownLog means that the gate's trust file lacks a registry's current log. It has the same Reason as an outage, so that
+// ErrLogNotInTrustFile means that the gate's trust file lacks a registry's current log. It has the same Reason as an outage, so that
 // clients do not conclude that their grants have ended.
-var ErrUnknownLog = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
+var ErrLogNotInTrustFile = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
 	Detail: "the vault's trust file lacks the registry's current log: its provider must install the new trust file"}
 
 // recordFetch is the resolver.Options.OnFetch callback. It remembers each country's last failure.
@@ -43,5 +43,5 @@ func (ps *Resolver) AddFailureCause(id registry.ID, err error) error {
 	if failure == nil || !lacksProof {
 		return err
 	}
-	return fmt.Errorf("%w (the cause: %s)", err, errtext.ForOperator(failure))
+	return fmt.Errorf("%w (the cause: %s)", err, errtext.TextForOperator(failure))
 }

@@ -43,7 +43,7 @@ type ResolvedRecord struct {
 	Home       registry.Country // the country whose registry has the record
 	seq        uint64           // the record's version
 	asOf       time.Time        // the time of the proof; zero without one
-	finalAt    time.Time        // the newest change can be undone until this time; see IsFinal
+	finalAt    time.Time        // the newest change can be undone until this time; see IsLastChangeFinal
 	Updated    time.Time        // the time of the newest change
 	Closed     bool             // deactivated or erased
 	Strands    []wire.Strand    // a passport's public strands
@@ -64,7 +64,7 @@ type ResolvedRecord struct {
 func (p *ResolvedRecord) PartyIfFresh(maxAge time.Duration, now time.Time) grant.Party {
 	if p.Record != nil && now.Sub(p.asOf) > maxAge {
 		if p.unknownLog {
-			return grant.Party{Unproved: ErrUnknownLog}
+			return grant.Party{Unproved: ErrLogNotInTrustFile}
 		}
 		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}
 	}
@@ -80,9 +80,9 @@ func (p *ResolvedRecord) IsRegistryUnreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.Missing
 }
 
-// IsFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
+// IsLastChangeFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
 // a thief has made it with a stolen key.
-func (p *ResolvedRecord) IsFinal(now time.Time) bool { return now.After(p.finalAt) }
+func (p *ResolvedRecord) IsLastChangeFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
 // registry nodes, so it goes only to the server log.
@@ -142,7 +142,7 @@ const lookupBurstSeconds = 20
 // At twice this rate, listing the customers saturates two cores if the store is PostgreSQL.
 const passLookupsPerSecond = 100
 
-// The values for the last argument of Resolver.Find, which says whether to bypass the cache.
+// The values for the last argument of Resolver.ResolveAndCache, which says whether to bypass the cache.
 const (
 	useCache    = false
 	bypassCache = true
@@ -189,15 +189,15 @@ func (ps *Resolver) ChargeRateLimit(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
-// MayLookUp charges the address like ChargeRateLimit, and reports whether the query is allowed.
-func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.ChargeRateLimit(from) == 0 }
+// AllowLookup charges the address like ChargeRateLimit, and reports whether the query is allowed.
+func (ps *Resolver) AllowLookup(from limit.Source) bool { return ps.ChargeRateLimit(from) == 0 }
 
 // Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
 func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
 	if p, ok := ps.parsed.Get(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
-	p := ps.Find(ctx, id, useCache)
+	p := ps.ResolveAndCache(ctx, id, useCache)
 	if !p.Missing {
 		return p
 	}
@@ -211,14 +211,14 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
 
 	// A fresh query makes a lagging node catch up. Concurrent requests share it.
 	result, _, _ := ps.refreshes.Do("missing "+string(id), func() (any, error) {
-		return ps.Find(context.WithoutCancel(ctx), id, bypassCache), nil
+		return ps.ResolveAndCache(context.WithoutCancel(ctx), id, bypassCache), nil
 	})
 	return result.(*ResolvedRecord)
 }
 
 // GetFresh queries the registry, bypassing the cache. If the registry is unreachable, it falls back to the last proof.
 func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecord {
-	p := ps.Find(ctx, id, bypassCache)
+	p := ps.ResolveAndCache(ctx, id, bypassCache)
 	if !p.IsRegistryUnreachable() {
 		return p
 	}
@@ -229,7 +229,7 @@ func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecor
 // newest that any of the provider's gates has seen. An older record could still list a key that the owner has since removed.
 func (ps *Resolver) GetNotOlderThan(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
 	p := ps.Get(ctx, id)
-	behind := func() bool { return p.Unproved == nil && !p.Moving && p.OlderThan(a) }
+	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(a) }
 	if !behind() {
 		return p
 	}
@@ -248,10 +248,10 @@ func (ps *Resolver) GetNotOlderThan(ctx context.Context, id registry.ID, a rows.
 	return p
 }
 
-// RefreshToEpoch makes sure that the organisation's record p is at least at the epoch that a grant names. If p is older, the
-// holder has seen a newer record, so RefreshToEpoch fetches the newest from the registry. If that fails, it returns the
+// RefreshIfEpochBelow makes sure that the organisation's record p is at least at the epoch that a grant names. If p is older, the
+// holder has seen a newer record, so RefreshIfEpochBelow fetches the newest from the registry. If that fails, it returns the
 // organisation as unproved. With the stale epoch, the gate would wrongly reject a new grant as issued to a different owner.
-func (ps *Resolver) RefreshToEpoch(ctx context.Context, p *ResolvedRecord, epoch uint64) *ResolvedRecord {
+func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, p *ResolvedRecord, epoch uint64) *ResolvedRecord {
 	if p.Record == nil || p.Epoch >= epoch {
 		return p
 	}
@@ -270,13 +270,13 @@ func (ps *Resolver) RefreshToEpoch(ctx context.Context, p *ResolvedRecord, epoch
 		if resolver.Party(ps.resolver.Find(ctx, string(p.ID), newest)).Unproved != nil {
 			return unknown, nil
 		}
-		return ps.Find(ctx, p.ID, useCache), nil
+		return ps.ResolveAndCache(ctx, p.ID, useCache), nil
 	})
 	return result.(*ResolvedRecord)
 }
 
-// Find queries the underlying resolver, and caches the result. If fresh is set, that resolver bypasses its own cache.
-func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *ResolvedRecord {
+// ResolveAndCache queries the underlying resolver, and caches the result. If fresh is set, that resolver bypasses its own cache.
+func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, fresh bool) *ResolvedRecord {
 	// While a record's version is unchanged, only the time of its proof advances, which is not worth a write on every lookup.
 	const storeEvery = 10 * time.Minute
 
@@ -305,7 +305,7 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 		}
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		if e, ok := errors.AsType[*resolver.Error](err); ok && e.UnknownLog {
-			p.Unproved = ErrUnknownLog
+			p.Unproved = ErrLogNotInTrustFile
 		} else if ok && e.Lost {
 			p.Unproved = lostChange(id)
 		}
@@ -339,9 +339,9 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 	return p
 }
 
-// FindThrottled looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
+// ResolveForStoreScan looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
 // does not write an unchanged record to the store, and does not add the record to the cache that requests use.
-func (ps *Resolver) FindThrottled(ctx context.Context, id registry.ID) *ResolvedRecord {
+func (ps *Resolver) ResolveForStoreScan(ctx context.Context, id registry.ID) *ResolvedRecord {
 	select {
 	case <-ps.turns:
 	case <-ctx.Done():
@@ -375,7 +375,7 @@ func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery
 	var a rows.Account
 	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a)
 	storedRecently := a.Proved != 0 && p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < storeEvery
-	if !found || p.OlderThan(a) || storedRecently {
+	if !found || p.IsOlderThanStoredVersion(a) || storedRecently {
 		return err
 	}
 
@@ -388,8 +388,8 @@ func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery
 	})
 }
 
-// Forget removes a record from the caches in memory and on disk.
-func (ps *Resolver) Forget(id registry.ID) error {
+// RemoveFromCaches removes a record from the caches in memory and on disk.
+func (ps *Resolver) RemoveFromCaches(id registry.ID) error {
 	ps.parsed.Delete(id)
 	return ps.resolver.Forget(id)
 }
@@ -407,7 +407,7 @@ func (ps *Resolver) FindWithProviders(ctx context.Context, id registry.ID) (*res
 
 // CopyKeysTo copies the proved keys into the account, unless the account has a newer proof.
 func (p *ResolvedRecord) CopyKeysTo(a *rows.Account) {
-	accountIsNewer := p.OlderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
+	accountIsNewer := p.IsOlderThanStoredVersion(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return
 	}

@@ -34,13 +34,13 @@ type rotationCheck struct {
 	changed bool
 }
 
-// RotationKeysChanged reports whether the provider's rotation keys differ from those of 72 hours ago.
-func (pv *Provider) RotationKeysChanged() bool {
+// RotationKeysChangedRecently reports whether the provider's rotation keys differ from those of 72 hours ago.
+func (pv *Provider) RotationKeysChangedRecently() bool {
 	last := pv.rotation.Load()
 	return last != nil && last.changed
 }
 
-// checkRotationKeys updates the result of RotationKeysChanged. It keeps the last result if the registry gives no proof.
+// checkRotationKeys updates the result of RotationKeysChangedRecently. It keeps the last result if the registry gives no proof.
 func (pv *Provider) checkRotationKeys(ctx context.Context, p *ResolvedRecord) {
 	now := pv.Now()
 	last := pv.rotation.Load()

@@ -61,7 +61,7 @@ func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) 
 	return r, err
 }
 
-// provedResult extracts the proved result from the return values of resolver.Resolver.Find. It returns nil unless the record is
+// provedResult extracts the proved result from the return values of resolver.Resolver.ResolveAndCache. It returns nil unless the record is
 // proved to be active or gone.
 func provedResult(r *resolver.Result, err error) *resolver.Result {
 	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Gone {
@@ -78,8 +78,8 @@ func replaces(later, earlier string) bool {
 	return country == earlierCountry && timeline > earlierTimeline
 }
 
-// OlderThan reports whether the record may lack a change that the gate has already stored in the given account.
-func (p *ResolvedRecord) OlderThan(a rows.Account) bool {
+// IsOlderThanStoredVersion reports whether the record may lack a change that the gate has already stored in the given account.
+func (p *ResolvedRecord) IsOlderThanStoredVersion(a rows.Account) bool {
 	switch {
 	case replaces(p.log, a.Log):
 		return !bytes.Equal(p.since, a.Mark)

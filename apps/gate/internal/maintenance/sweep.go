@@ -52,13 +52,13 @@ const retryJobAfter = 10 * time.Minute
 func (m *Sweeper) Sweep(ctx context.Context) error {
 	_, _ = m.Provider.Record(ctx) // refreshes the proven time; on failure, the jobs that depend on that time wait
 
-	month, err := m.Meter.DueMonth(ctx)
+	month, err := m.Meter.MonthDueForStorageScan(ctx)
 	if month != "" {
-		err = storewalk.RunStages(ctx, m.Meter.MonthlyPassStages(month))
+		err = storewalk.RunStages(ctx, m.Meter.MonthlyStorageScanStages(month))
 	}
 
 	failures := []error{err}
-	failures = append(failures, m.RunJobs(ctx))
+	failures = append(failures, m.RunDueJobs(ctx))
 	if m.Deleter.CheckAllowed(ctx) == nil {
 		failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedFiles))
 	}
@@ -68,8 +68,8 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// Passes returns the maintenance tasks that scan the whole store.
-func (m *Sweeper) Passes() []storewalk.Pass {
+// StoreScans returns the maintenance tasks that scan the whole store.
+func (m *Sweeper) StoreScans() []storewalk.Pass {
 	expiry := storewalk.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []storewalk.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last storewalk.PassState) (string, error) {
 		now := m.Provider.NowLowerBound()
@@ -78,11 +78,11 @@ func (m *Sweeper) Passes() []storewalk.Pass {
 		}
 		return "", nil
 	}
-	return append(m.Cleanup.Passes(), m.Meter.MonthlyPass(), expiry)
+	return append(m.Cleanup.StoreScans(), m.Meter.MonthlyStorageScan(), expiry)
 }
 
 func (m *Sweeper) expiryStages() []storewalk.Stage {
-	return append([]storewalk.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.Stages()...)
+	return append([]storewalk.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.ScanStages()...)
 }
 
 // DropExpiredAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the assertions
@@ -91,8 +91,8 @@ func (m *Sweeper) DropExpiredAssertions(ctx context.Context) error {
 	return storewalk.RunStages(ctx, []storewalk.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
-// RunJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
-func (m *Sweeper) RunJobs(ctx context.Context) error {
+// RunDueJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
+func (m *Sweeper) RunDueJobs(ctx context.Context) error {
 	m.forgetOldFailures()
 
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
@@ -139,10 +139,10 @@ func (m *Sweeper) FlushJournal(ctx context.Context) error {
 		}
 		return m.finishJob(ctx, j)
 	})
-	return rows.IgnoreStop(err)
+	return rows.IgnoreStopIteration(err)
 }
 
-// sweepRun is the state that one RunJobs call keeps between its iterations over the jobs.
+// sweepRun is the state that one RunDueJobs call keeps between its iterations over the jobs.
 type sweepRun struct {
 	purgesOnHold bool  // the store has lost writes, so purge jobs are left for a later sweep
 	failure      error // the error of the last job that failed
@@ -208,7 +208,7 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 		}
 		return nil
 	})
-	return ran, rows.IgnoreStop(err)
+	return ran, rows.IgnoreStopIteration(err)
 }
 
 // deletesFiles reports whether a job can delete something in the bucket or at the upstream.
@@ -240,7 +240,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 		const requested = false // the item has expired; nobody asked for the purge
 		return m.Trash.Purge(ctx, subject, requested)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
-		return m.Folders.DropUnused(ctx, subject)
+		return m.Folders.RemoveIfNeverUsed(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.Folders.SubmitAcceptance(ctx, subject)
 	case rows.JobErase:

@@ -50,7 +50,7 @@ type CopyFlagRow struct {
 	// starts with that journal.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool   `cbor:",omitempty"` // written by MarkAsCopyIfBehind, not by a restore
+	Behind bool   `cbor:",omitempty"` // written by MarkAsCopyIfBehindHeartbeat, not by a restore
 	Branch string `cbor:",omitempty"` // random name of the copy, set only if Behind; a restored store has a new ID instead
 }
 
@@ -158,8 +158,8 @@ func branchOf(t *rows.Txn, storeID, journal string) string {
 	return rollback.DatabaseBranch(t, storeID)
 }
 
-// Promote makes a copy the original.
-func (o *DeletionGuard) Promote(ctx context.Context) error {
+// PromoteCopyToOriginal makes a copy the original.
+func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 	if err := o.requireOriginal(ctx); !errors.Is(err, errNeedsPromotion) {
 		return err
 	}
@@ -190,11 +190,11 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddStoreOwners(t, storeID, journal, branch)
 }
 
-// MarkAsCopyIfBehind flags the store as a copy if its database was copied together with the journal. A gate on such a copy is
+// MarkAsCopyIfBehindHeartbeat flags the store as a copy if its database was copied together with the journal. A gate on such a copy is
 // listed as an owner, but its store lacks the commit named in the bucket's heartbeat m.
 //
 // Call it before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
-func MarkAsCopyIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
+func MarkAsCopyIfBehindHeartbeat(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	if m.store != storeID || !rollback.IsStoreOwner(t, storeID, journal) {
 		return
 	}

@@ -71,7 +71,7 @@ func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *D
 	check(t, err)
 	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
 		PromoteIfMigrated(txn, guard.StoreID(), guard.JournalID())
-		MarkAsCopyIfBehind(txn, guard.StoreID(), guard.JournalID(), mark)
+		MarkAsCopyIfBehindHeartbeat(txn, guard.StoreID(), guard.JournalID(), mark)
 		return nil
 	}))
 	return &DeletionGuard{Store: store, Guard: guard, Blobs: bucket}
@@ -127,7 +127,7 @@ func TestPromoteFailsWhileOriginalGateRuns(t *testing.T) {
 				claim.Blobs = renewedBucket{bucket}
 			}
 
-			promote := claim.Promote(t.Context())
+			promote := claim.PromoteCopyToOriginal(t.Context())
 			hold := claim.CheckMayDelete(t.Context())
 			if !errors.Is(promote, test.promote) || !errors.Is(hold, test.hold) {
 				t.Errorf("got %v from Promote and %v from Hold, want %v and %v", promote, hold, test.promote, test.hold)

@@ -37,7 +37,7 @@ type pastVersion struct {
 }
 
 // counter returns the counter of the version's last upload, delete or undelete.
-func (v *pastVersion) counter() int64 { return max(v.row.File.CounterAtWrite(), v.row.File.Act) }
+func (v *pastVersion) counter() int64 { return max(v.row.File.AccountCounterAtWrite(), v.row.File.Act) }
 
 // readHistory reads the live file at the target, and the trashed versions stored under keys.
 func readHistory(t *rows.Txn, at rows.FileLocation, keys []string) *fileHistory {
@@ -101,7 +101,7 @@ func (h *fileHistory) store(t *rows.Txn, at rows.FileLocation, tr *trash.Bin) (c
 
 	for _, v := range h.versions {
 		if v.changed && v.key == "" {
-			t.Put(rows.PrefixFile+at.Route(), v.row.File)
+			t.Put(rows.PrefixFile+at.RelativeURLPath(), v.row.File)
 		} else if v.changed {
 			v.row.Instead = v.wanted
 			t.Put(v.key, v.row)

@@ -74,8 +74,8 @@ func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error 
 	if len(r.AlreadyStored) > 0 && r.AlreadyStored[e.String()] {
 		return nil
 	}
-	if claim, ok := e.Claim(); ok {
-		changed, err := journal.ReplayClaim(ctx, r.store, claim)
+	if claim, ok := e.FolderClaim(); ok {
+		changed, err := journal.ReplayFolderClaim(ctx, r.store, claim)
 		if changed {
 			r.AppliedOthers++
 		}
@@ -85,7 +85,7 @@ func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error 
 		return m.addEntry(e)
 	}
 
-	changed, err := journal.ReplayEnding(ctx, r.store, e.Ending)
+	changed, err := journal.ReplayGrantEnding(ctx, r.store, e.Ending)
 	if changed {
 		r.AppliedEndings++
 	}
@@ -175,7 +175,7 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	}
 
 	r.AppliedOthers++
-	return erase.Replay(ctx, r.store, r.now, passport)
+	return erase.ReplayErasure(ctx, r.store, r.now, passport)
 }
 
 // cancel removes an invitation for one of three reasons: it was cancelled, its customer was erased, or it was redeemed and the
@@ -231,7 +231,7 @@ func (r *Replayer) purgeFolder(ctx context.Context, p rows.Folder, purge journal
 		return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			if t.Get(prefix+id, &d) {
 				t.Delete(prefix + id)
-				r.trash.DropFile(t, p.Holder, d.File)
+				r.trash.ReleaseFileStorage(t, p.Holder, d.File)
 			}
 			return nil
 		})
@@ -258,10 +258,10 @@ func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge jo
 			return nil
 		}
 
-		done = r.trash.DropFolder(t, current)
+		done = r.trash.PurgeFolderBatch(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-			accounts.MarkLeftIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
+			accounts.MarkAwayIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
 		}
 		return nil
 	})
@@ -328,7 +328,7 @@ func (r *Replayer) file(t *rows.Txn, at rows.FileLocation, versions []string, en
 func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journal.Entry) bool {
-			removed := a.Kind == journal.EntryRemove && f.CounterAtWrite() < a.Counter
+			removed := a.Kind == journal.EntryRemove && f.AccountCounterAtWrite() < a.Counter
 			purged := a.Kind == journal.EntryPurge && a.Version == f.Blob
 			return removed || purged
 		})
@@ -341,7 +341,7 @@ func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, 
 	for _, key := range versions {
 		if d := (rows.TrashItem{}); t.Get(key, &d) && gone(d.File) {
 			t.Delete(key)
-			r.trash.DropFile(t, at.Holder, d.File)
+			r.trash.ReleaseFileStorage(t, at.Holder, d.File)
 			changed = true
 		}
 	}

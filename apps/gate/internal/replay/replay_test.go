@@ -112,9 +112,9 @@ func TestReplayIsIdempotentAndOrderIndependent(t *testing.T) {
 		for order, journals := range orders {
 			t.Run(entries+"/"+order, func(t *testing.T) {
 				store := storeWith(t, map[string]any{
-					rows.PrefixAccount + string(place.Holder): rows.Account{Customer: true, Counter: 10, BlockAct: 10},
-					rows.PrefixStrandFolder + place.Path:      place,
-					rows.PrefixFile + target.Route():          rows.File{Blob: "v1", Counter: 10},
+					rows.PrefixAccount + string(place.Holder):  rows.Account{Customer: true, Counter: 10, BlockAct: 10},
+					rows.PrefixStrandFolder + place.Path:       place,
+					rows.PrefixFile + target.RelativeURLPath(): rows.File{Blob: "v1", Counter: 10},
 				})
 				replayer := New(store, time.Now, t.TempDir())
 				for _, text := range journals {

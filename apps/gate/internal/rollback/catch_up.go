@@ -26,7 +26,7 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 	}
 
 	changed, err := gd.replayFrom(ctx, offset, awaited)
-	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: ReadVerified then repeats concurrent reads
+	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: ReadFromVerifiedStore then repeats concurrent reads
 	lineErr, damaged := errors.AsType[*journal.LineError](err)
 	if damaged {
 		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"

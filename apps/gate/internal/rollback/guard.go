@@ -195,9 +195,9 @@ func (gd *Guard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// ReadVerified calls the read function, and then makes sure that the store is verified. If the function may have seen a
+// ReadFromVerifiedStore calls the read function, and then makes sure that the store is verified. If the function may have seen a
 // rolled-back store, it is called again.
-func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
+func (gd *Guard) ReadFromVerifiedStore(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
 		err := read()

@@ -37,13 +37,13 @@ type MarkerFile struct {
 	// LastWrite is the time of the last write of customer data, in Unix microseconds. Writes that a read-only gate allows,
 	// such as revocations, do not count. Two values are special:
 	//   - 0: the store has no customer data, so there is nothing to lose;
-	//   - UnknownTime: the store has customer data, but the time of the last write is unknown.
+	//   - UnknownLastWriteTime: the store has customer data, but the time of the last write is unknown.
 	LastWrite int64
 }
 
-// UnknownTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any restore
+// UnknownLastWriteTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any restore
 // or migration is treated as later than the write.
-const UnknownTime = 1
+const UnknownLastWriteTime = 1
 
 // markerSuffix is appended to the journal's path to give the marker file's path.
 const markerSuffix = ".seen"
@@ -74,12 +74,12 @@ func ReadMarkerFile(path, journalID string) (marker MarkerFile, _ error) {
 		n, _ := strconv.ParseInt(text, 10, 64) // cannot fail, since the checksum is right
 		return n
 	}
-	marker = MarkerFile{store: fields[2], restored: number(fields[3]), LastWrite: UnknownTime}
+	marker = MarkerFile{store: fields[2], restored: number(fields[3]), LastWrite: UnknownLastWriteTime}
 	for _, stamp := range fields[4:] {
 		marker.stamps = append(marker.stamps, number(stamp))
 	}
 
-	// Without a valid second line, LastWrite stays UnknownTime.
+	// Without a valid second line, LastWrite stays UnknownLastWriteTime.
 	if second := strings.Fields(rest); len(second) >= 2 && second[1] == journal.Checksum(sum+second[0]) {
 		marker.LastWrite = number(second[0])
 	}
@@ -94,12 +94,12 @@ func (f MarkerFile) encode(journalID string) []byte {
 }
 
 // MarkerFileOf reads the journal's marker file. If there is no such file but the journal has entries, the gate must have had
-// customers, so LastWrite is set to UnknownTime.
+// customers, so LastWrite is set to UnknownLastWriteTime.
 func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 	marker, err := ReadMarkerFile(j.Path(), j.ID())
 	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
 	if marker.store == "" && journal.ReadEntries(j.LinesAfter(0), stopAtFirst) == rows.ErrStopIteration {
-		marker.LastWrite = UnknownTime
+		marker.LastWrite = UnknownLastWriteTime
 	}
 	return marker, err
 }

@@ -87,10 +87,10 @@ func (r LossHistory) waitingSince() (last int64) {
 	return last
 }
 
-// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. A file in the
+// TrashPurgeSuspendedSince returns the time of the latest restore or rollback for which a journal was not replayed, or 0. A file in the
 // store's trash may have been undeleted in that journal. So nothing is purged from the trash for accounts.TrashRetention after
 // the returned time.
-func (r LossHistory) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
+func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // LostSpansFor returns the recent spans in which a holder may have lost writes. ownFolders are the holder's folders. A span is
 // omitted if all the folders were created after it. A holder without folders gets all spans, since the folders themselves may
@@ -275,7 +275,7 @@ func (gd *Guard) awaitJournals(t *rows.Txn, past *LossHistory, restored int64) (
 // to save.
 func (gd *Guard) flushPending(ctx context.Context) error {
 	for name, ending := range gd.pending.Range {
-		if _, err := journal.ReplayEnding(ctx, gd.internalStore(), ending.(journal.GrantEnding)); err != nil {
+		if _, err := journal.ReplayGrantEnding(ctx, gd.internalStore(), ending.(journal.GrantEnding)); err != nil {
 			return err
 		}
 		gd.state.Store(new(*gd.state.Load())) // a concurrent request may have read the old row, and must retry

@@ -50,13 +50,13 @@ func TestMarkerFileDetectsWrongStore(t *testing.T) {
 		"the same store":            {marker, rows.StoreInfo{ID: "own"}, false},
 		"another store":             {marker, rows.StoreInfo{ID: "other"}, true},
 		"nothing was written":       {MarkerFile{store: "own"}, rows.StoreInfo{ID: "other"}, false},
-		"an unknown time":           {MarkerFile{store: "own", LastWrite: UnknownTime}, rows.StoreInfo{ID: "other"}, true},
+		"an unknown time":           {MarkerFile{store: "own", LastWrite: UnknownLastWriteTime}, rows.StoreInfo{ID: "other"}, true},
 		"restored after the write":  {marker, rows.StoreInfo{ID: "other", Restored: 100}, false},
 		"restored before the write": {marker, rows.StoreInfo{ID: "other", Restored: 99}, true},
 		"migrated with the write":   {marker, rows.StoreInfo{ID: "other", Migrated: written}, false},
 		"migrated without it":       {marker, rows.StoreInfo{ID: "other", Migrated: written - 1, Restored: 200}, true},
-		"no file, an empty store":   {MarkerFile{LastWrite: UnknownTime}, rows.StoreInfo{}, true},
-		"no file, a used store":     {MarkerFile{LastWrite: UnknownTime}, rows.StoreInfo{Secret: []byte("used")}, false},
+		"no file, an empty store":   {MarkerFile{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{}, true},
+		"no file, a used store":     {MarkerFile{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{Secret: []byte("used")}, false},
 	} {
 		if got := test.marker.DataMissingFrom(test.store); got != test.wrong {
 			t.Errorf("%s: DataMissingFrom is %t, want %t", name, got, test.wrong)

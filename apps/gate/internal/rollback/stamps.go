@@ -80,7 +80,7 @@ func (s *stamps) recordWrite() {
 // lastWrite, this gate refuses to start on an empty store.
 func (s *stamps) recordHasCustomers(t *rows.Txn) {
 	if s.lastWrite.Load() == 0 && t.HasFolders() {
-		s.change(func() { s.lastWrite.CompareAndSwap(0, UnknownTime) })
+		s.change(func() { s.lastWrite.CompareAndSwap(0, UnknownLastWriteTime) })
 	}
 }
 

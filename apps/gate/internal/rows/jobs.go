@@ -72,7 +72,7 @@ type Lease struct {
 	Renewed int64
 }
 
-// HeldByOther reports whether another gate holds an unexpired lease. The journal argument identifies the calling gate.
-func (l Lease) HeldByOther(journal string, now time.Time) bool {
+// IsHeldByAnotherGate reports whether another gate holds an unexpired lease. The journal argument identifies the calling gate.
+func (l Lease) IsHeldByAnotherGate(journal string, now time.Time) bool {
 	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseTTL
 }

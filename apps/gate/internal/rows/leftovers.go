@@ -2,32 +2,32 @@ package rows
 
 import "github.com/dcann/dcann/registry"
 
-// LeftoverReason is the value of a Leftovers row. It records why the upstream may still hold files of a deleted folder. The row
+// LeftoverFilesReason is the value of a Leftovers row. It records why the upstream may still hold files of a deleted folder. The row
 // outlives the Folder row, so that an erasure can find the upstream folder, and so that no other passport is assigned that
 // folder.
-type LeftoverReason bool
+type LeftoverFilesReason bool
 
 // The causes of leftovers.
 const (
-	LeftByMove     LeftoverReason = false // a move deleted only the files that it had copied
-	FailedDeletion LeftoverReason = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
+	LeftByMove     LeftoverFilesReason = false // a move deleted only the files that it had copied
+	FailedDeletion LeftoverFilesReason = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
 )
 
 func leftoversKey(alias, folder string) string { return PrefixLeftovers + alias + "/" + folder }
 
 // LeftoverFoldersOf returns a passport's Leftovers rows, keyed by upstream folder.
-func (t *Txn) LeftoverFoldersOf(passport registry.ID) []KeyValue[LeftoverReason] {
-	return Scan[LeftoverReason](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
+func (t *Txn) LeftoverFoldersOf(passport registry.ID) []KeyValue[LeftoverFilesReason] {
+	return Scan[LeftoverFilesReason](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
 }
 
-// PutLeftovers records that an upstream folder may still contain a passport's files.
-func (t *Txn) PutLeftovers(passport registry.ID, folder string, cause LeftoverReason) {
+// RecordLeftoverFolder records that an upstream folder may still contain a passport's files.
+func (t *Txn) RecordLeftoverFolder(passport registry.ID, folder string, cause LeftoverFilesReason) {
 	t.Put(leftoversKey(PassportAlias(passport), folder), cause)
 	t.Put(PrefixReserved+folder, PassportAlias(passport))
 }
 
-// DeleteLeftovers removes the rows that PutLeftovers wrote.
-func (t *Txn) DeleteLeftovers(passport registry.ID, folder string) {
+// ForgetLeftoverFolder removes the rows that RecordLeftoverFolder wrote.
+func (t *Txn) ForgetLeftoverFolder(passport registry.ID, folder string) {
 	alias := PassportAlias(passport)
 	t.Delete(leftoversKey(alias, folder))
 
@@ -37,16 +37,16 @@ func (t *Txn) DeleteLeftovers(passport registry.ID, folder string) {
 	}
 }
 
-// HasLeftoversFromMove reports whether the folder has leftovers because its strand was moved to another vault.
-func (t *Txn) HasLeftoversFromMove(p Folder) bool {
-	var cause LeftoverReason
+// HasLeftoverFilesFromMove reports whether the folder has leftovers because its strand was moved to another vault.
+func (t *Txn) HasLeftoverFilesFromMove(p Folder) bool {
+	var cause LeftoverFilesReason
 	return t.Get(leftoversKey(PassportAlias(p.Holder), t.UpstreamFolder(p.Path)), &cause) && cause == LeftByMove
 }
 
-// OverlappingLeftovers looks for leftovers in this upstream folder, its parents or its subfolders. For the first match, it
+// FindOverlappingLeftoverFolder looks for leftovers in this upstream folder, its parents or its subfolders. For the first match, it
 // returns the owner's passport alias and the folder. It ignores a PrefixReserved row without a matching PrefixLeftovers row,
 // which a gate of release 0.21.0 leaves behind when it deletes leftovers.
-func (t *Txn) OverlappingLeftovers(folder string) (alias, found string) {
+func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string) {
 	var candidates []string
 	for above := range PathPrefixes(folder + "/") {
 		candidates = append(candidates, above)

@@ -38,7 +38,7 @@ type cachedRow struct {
 
 // GetCached is like Txn.Get, but uses the cache. The slices in v are shared, and must not be modified.
 func GetCached[V any](t *Txn, key string, v *V) bool {
-	value, ok := t.Bytes(key)
+	value, ok := t.GetBytes(key)
 	if !ok {
 		return false
 	}

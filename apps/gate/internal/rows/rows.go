@@ -85,7 +85,7 @@ const (
 	PrefixFolderPath     = "zf/" // + upstream folder whose name is not a valid path: the path that maps to it
 	PrefixInvitationID   = "zi/" // + invitation ID: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + journal ID: journal.ReplayPosition
-	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: LeftoverReason
+	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: LeftoverFilesReason
 	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of its passport
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: storewalk.PassState
@@ -110,9 +110,9 @@ type IntegrityCheckProgress struct {
 	Lease   Lease
 }
 
-// CheckFormat returns an error if the "found" format version is above "newest", the highest that this release can read. The
+// CheckFormatVersion returns an error if the "found" format version is above "newest", the highest that this release can read. The
 // "what" argument names the data in the error message.
-func CheckFormat(what string, found, newest int) error {
+func CheckFormatVersion(what string, found, newest int) error {
 	if found > newest {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
 			what, found, newest)
@@ -154,8 +154,8 @@ func (a *Account) FailClosed() {
 	a.Mark = nil
 }
 
-// ErrBlocked is returned when a blocked passport tries to add anything.
-var ErrBlocked = grant.Errorf(vault.Blocked,
+// ErrCustomerBlocked is returned when a blocked passport tries to add anything.
+var ErrCustomerBlocked = grant.Errorf(vault.Blocked,
 	"the provider has blocked this passport: its holder can still read and delete their data, and revoke their grants")
 
 // Usage is an amount of storage, in the units that quotas limit: folders (Places), files and bytes.
@@ -209,8 +209,8 @@ func (p *Folder) StrandInRecord(record *registry.Record) *DisclosedStrand {
 	return nil
 }
 
-// GrantStrands returns the disclosed strands in the form that grant.Check expects.
-func (p *Folder) GrantStrands() []grant.Strand {
+// StrandsForGrantCheck returns the disclosed strands in the form that grant.Check expects.
+func (p *Folder) StrandsForGrantCheck() []grant.Strand {
 	all := make([]grant.Strand, len(p.Strands))
 	for i, s := range p.Strands {
 		all[i] = s.Strand
@@ -250,9 +250,11 @@ type LostVersionCounters struct{ Delete, Undelete int64 }
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
 func (f *File) FailClosed() { *f = File{} }
 
-// CounterAtWrite returns the account's counter at the time this version was stored. For a file of an earlier release, which
+// AccountCounterAtWrite returns the account's counter at the time this version was stored. For a file of an earlier release, which
 // has no counter, it returns the modification time in microseconds.
-func (f File) CounterAtWrite() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }
+func (f File) AccountCounterAtWrite() int64 {
+	return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro())
+}
 
 // TrashItem is a deleted file or folder that its holder can still undelete.
 type TrashItem struct {
@@ -373,10 +375,10 @@ func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
 	return all
 }
 
-// MergeAllFolders merges the disclosed strands of all the holder's folders into one Folder without a path. The result is used to
+// FolderWithAllStrands merges the disclosed strands of all the holder's folders into one Folder without a path. The result is used to
 // check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's record lists
 // one of these strands.
-func (t *Txn) MergeAllFolders(holder registry.ID) (all Folder) {
+func (t *Txn) FolderWithAllStrands(holder registry.ID) (all Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
 			all.Strands = append(all.Strands, p.Strands...)
@@ -385,8 +387,8 @@ func (t *Txn) MergeAllFolders(holder registry.ID) (all Folder) {
 	return all
 }
 
-// LossAcceptedAt returns the Unix time of the last file loss that an operator accepted, or 0. It covers all gates on this store.
-func (t *Txn) LossAcceptedAt() (until int64) {
+// FileLossAcceptedAt returns the Unix time of the last file loss that an operator accepted, or 0. It covers all gates on this store.
+func (t *Txn) FileLossAcceptedAt() (until int64) {
 	t.Get(KeyLoss, &until)
 	return until
 }

@@ -34,8 +34,8 @@ func NewStore(r storage.Rows) Store {
 // SetLogger sets the logger that reports damaged rows, for all copies of s. Call it before the store is used.
 func (s Store) SetLogger(log *slog.Logger) { s.cache.log = log }
 
-// LogDamaged logs a row that the caller has found damaged.
-func (s Store) LogDamaged(key string, err error) { s.cache.logDamaged(key, err) }
+// LogDamagedRow logs a row that the caller has found damaged.
+func (s Store) LogDamagedRow(key string, err error) { s.cache.logDamaged(key, err) }
 
 // Txn is a read-only or read-write transaction. After a storage failure its methods do nothing, and View or Update returns that
 // failure.
@@ -65,8 +65,8 @@ func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
 // InTx runs fn within a transaction that the caller has begun. It has no cache, takes no lock and starts no background work.
 func InTx(tx storage.Tx, fn func(*Txn) error) error { return newTxn(tx, tx, nil).run(fn) }
 
-// Notify queues a notification to a company, which is sent after the commit.
-func (t *Txn) Notify(company registry.ID) { t.toNotify = append(t.toNotify, company) }
+// QueueNotification queues a notification to a company, which is sent after the commit.
+func (t *Txn) QueueNotification(company registry.ID) { t.toNotify = append(t.toNotify, company) }
 
 // View runs fn in a read-only transaction.
 func (s Store) View(ctx context.Context, fn func(*Txn) error) error {
@@ -163,8 +163,8 @@ func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string
 // ErrStopIteration is returned by a callback to end a loop over rows, journal entries or blobs early.
 var ErrStopIteration = errors.New("enough")
 
-// IgnoreStop turns ErrStopIteration into nil.
-func IgnoreStop(err error) error {
+// IgnoreStopIteration turns ErrStopIteration into nil.
+func IgnoreStopIteration(err error) error {
 	if err == ErrStopIteration {
 		return nil
 	}

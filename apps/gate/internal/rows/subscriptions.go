@@ -21,16 +21,16 @@ type ChangeCount struct {
 	Cursor string // key of the grant's entry in the company's grant feed
 }
 
-// Subscribe subscribes a grant to each folder that it covers. Call it only for a grant with the "subscribe" action.
-func (t *Txn) Subscribe(name grant.Name, c *grant.Content) {
+// SubscribeGrant subscribes a grant to each folder that it covers. Call it only for a grant with the "subscribe" action.
+func (t *Txn) SubscribeGrant(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Put(prefixSubscriber+path+" "+string(name), true)
 	}
 }
 
-// Unsubscribe undoes Subscribe. Changes that were already counted stay in the grant feed, because a company that polls late must
+// UnsubscribeGrant undoes Subscribe. Changes that were already counted stay in the grant feed, because a company that polls late must
 // still learn of a change made before the grant was replaced.
-func (t *Txn) Unsubscribe(name grant.Name, c *grant.Content) {
+func (t *Txn) UnsubscribeGrant(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Delete(prefixSubscriber + path + " " + string(name))
 		t.Delete(PrefixUncounted + path + " " + string(name))
@@ -48,9 +48,9 @@ func (t *Txn) subscribersOf(at FileLocation) (keys []string) {
 	return keys
 }
 
-// RecordChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
+// RecordFileChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
 // lock.
-func (t *Txn) RecordChange(at FileLocation) {
+func (t *Txn) RecordFileChange(at FileLocation) {
 	for _, key := range t.subscribersOf(at) {
 		var n int64
 		t.Get(PrefixUncounted+key, &n)
@@ -59,9 +59,9 @@ func (t *Txn) RecordChange(at FileLocation) {
 	}
 }
 
-// RecordChange calls Txn.RecordChange in its own transaction. It is used for files at an upstream. The file has already changed
+// RecordFileChange calls Txn.RecordFileChange in its own transaction. It is used for files at an upstream. The file has already changed
 // there, so the change must be recorded even if ctx is cancelled.
-func (s Store) RecordChange(ctx context.Context, at FileLocation) error {
+func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 
@@ -69,7 +69,7 @@ func (s Store) RecordChange(ctx context.Context, at FileLocation) error {
 	if err != nil || keys == nil {
 		return err
 	}
-	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordChange(at); return nil })
+	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordFileChange(at); return nil })
 }
 
 // NextCursor returns the key for the next item in a party's list of receipts or changes. The list is identified by its key

@@ -20,8 +20,8 @@ type FileLocation struct {
 // IsFolder reports whether the location is the strand's folder or a subfolder, as opposed to a file.
 func (t FileLocation) IsFolder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
 
-// Route returns the location's URL path, relative to the gate's issuer URL.
-func (t FileLocation) Route() string { return t.Path + "/" + t.Name }
+// RelativeURLPath returns the location's URL path, relative to the gate's issuer URL.
+func (t FileLocation) RelativeURLPath() string { return t.Path + "/" + t.Name }
 
 // LocateFile resolves a route to a file or subfolder within the strand's folder at the given path.
 func LocateFile(holder registry.ID, path, route string) (FileLocation, error) {
@@ -85,7 +85,7 @@ var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 // File returns the live file at a location, or nil.
 func (t *Txn) File(at FileLocation) *File {
-	if f := new(File); t.Get(PrefixFile+at.Route(), f) {
+	if f := new(File); t.Get(PrefixFile+at.RelativeURLPath(), f) {
 		return f
 	}
 	return nil
@@ -110,7 +110,7 @@ func (t *Txn) CheckWritable(at FileLocation) error {
 
 // CheckNameConflict rejects a name that would be both a file and a folder. Such a tree could not be copied to a file system.
 func (t *Txn) CheckNameConflict(at FileLocation) error {
-	if len(Scan[RawValue](t, PrefixFile+at.Route()+"/", "", 1)) > 0 {
+	if len(Scan[RawValue](t, PrefixFile+at.RelativeURLPath()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")
 	}
 	for i, c := range at.Name {

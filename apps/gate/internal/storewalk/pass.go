@@ -111,8 +111,8 @@ type Runner struct {
 
 var errPassYields = errors.New("the pass is on hold, or another gate has taken it over")
 
-// Resume continues the pass, or begins it if it is due. It returns when the pass has ended or failed.
-func (r *Runner) Resume(ctx context.Context) error {
+// StartOrResume continues the pass, or begins it if it is due. It returns when the pass has ended or failed.
+func (r *Runner) StartOrResume(ctx context.Context) error {
 	if time.Now().Before(r.retryAt) {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (r *Runner) claim(ctx context.Context) (bool, error) {
 		}
 		r.row = PassState{Goal: goal, Began: r.Now().Unix()}
 	}
-	if r.row.Lease.HeldByOther(r.Journal, r.Now()) || r.onHold(ctx) {
+	if r.row.Lease.IsHeldByAnotherGate(r.Journal, r.Now()) || r.onHold(ctx) {
 		return false, nil
 	}
 

@@ -35,7 +35,7 @@ func countingPass(visits *int) Pass {
 }
 
 // A pass saves its position. The same gate can resume it immediately, and another gate can do so after the lease expires.
-func TestPassIsRateLimitedAndResumesFromSavedPosition(t *testing.T) {
+func TestStoreWalkPacingAndResumption(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
@@ -71,7 +71,7 @@ func TestPassIsRateLimitedAndResumesFromSavedPosition(t *testing.T) {
 			}
 
 			ctx, cancel := context.WithTimeout(t.Context(), c.life)
-			err := runner.Resume(ctx)
+			err := runner.StartOrResume(ctx)
 			cancel()
 			if visits < c.least || visits > c.most {
 				t.Fatalf("%s: got %d visits (error %v), want %d to %d", c.name, visits, err, c.least, c.most)

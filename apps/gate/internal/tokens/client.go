@@ -24,9 +24,9 @@ import (
 // using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
 // any of these gates has verified, and the record's version (Seq).
 
-// MaxStaleKeyAge is how old the last proof of a client's keys may be while the client's registry is unreachable. Until then, the
+// MaxKeyProofAgeDuringOutage is how old the last proof of a client's keys may be while the client's registry is unreachable. Until then, the
 // client may still make requests that only revoke or list.
-const MaxStaleKeyAge = 24 * time.Hour
+const MaxKeyProofAgeDuringOutage = 24 * time.Hour
 
 // UnauthenticatedCaller is the sender of a request, before authentication.
 type UnauthenticatedCaller struct {
@@ -34,8 +34,8 @@ type UnauthenticatedCaller struct {
 	From          limit.Source
 }
 
-// Client is a holder or a company with a valid token.
-type Client struct {
+// AuthenticatedCaller is a holder or a company with a valid token.
+type AuthenticatedCaller struct {
 	*lookups.ResolvedRecord // its registry record
 	Token                   Bearer
 	Account                 rows.Account
@@ -96,7 +96,7 @@ func (tk *Service) ParseToken(ctx context.Context, authorization string) (Bearer
 }
 
 // Authenticate verifies a request's token, which must have one of the scopes, and returns the client.
-func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, need ProofFreshness, scopes ...vault.Scope) (*Client, error) {
+func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, need ProofFreshness, scopes ...vault.Scope) (*AuthenticatedCaller, error) {
 	b, err := tk.ParseToken(ctx, c.Authorization)
 	if err != nil {
 		return nil, err
@@ -108,17 +108,17 @@ func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, ne
 }
 
 // Verify checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFreshness, b Bearer) (who *Client, err error) {
-	who = &Client{Token: b, Holder: b.Scope == vault.ScopeHolder}
+func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFreshness, b Bearer) (who *AuthenticatedCaller, err error) {
+	who = &AuthenticatedCaller{Token: b, Holder: b.Scope == vault.ScopeHolder}
 	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(b.client), &who.Account); err != nil {
 		return nil, err
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
-	if need == NewProof && tk.Lookups.MayLookUp(from) {
+	if need == NewProof && tk.Lookups.AllowLookup(from) {
 		who.ResolvedRecord = tk.Lookups.GetFresh(ctx, b.client)
 	}
-	if who.ResolvedRecord == nil || who.OlderThan(who.Account) {
+	if who.ResolvedRecord == nil || who.IsOlderThanStoredVersion(who.Account) {
 		who.ResolvedRecord = tk.Lookups.GetNotOlderThan(ctx, b.client, who.Account)
 	}
 
@@ -149,11 +149,11 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFres
 // lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It uses the keys stored
 // in the account if this gate's own copy of the record is unproved, or older than the account's.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
-	keys := p.PartyIfFresh(MaxStaleKeyAge, now)
+	keys := p.PartyIfFresh(MaxKeyProofAgeDuringOutage, now)
 	err := lookups.RequireProved(keys)
 
-	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxStaleKeyAge
-	if storedIsRecent && (err != nil || p.OlderThan(a)) {
+	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxKeyProofAgeDuringOutage
+	if storedIsRecent && (err != nil || p.IsOlderThanStoredVersion(a)) {
 		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil
 		}

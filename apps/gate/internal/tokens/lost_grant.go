@@ -25,7 +25,7 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 	// Avoid Txn.Get, which reports a damaged row as revoked. The company would then delete the data of a live grant.
 	var row rows.Grant
 	key := rows.PrefixGrant + string(name)
-	value, found := t.Bytes(key)
+	value, found := t.GetBytes(key)
 	if !found || rows.DecodeRow(key, value, &row) != nil {
 		return grant.Deposit{}, false
 	}

@@ -45,7 +45,7 @@ type cachedSecrets struct {
 // load reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.
 func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 	var fresh cachedSecrets
-	err := ts.Guard.ReadVerified(ctx, func() error {
+	err := ts.Guard.ReadFromVerifiedStore(ctx, func() error {
 		fresh = cachedSecrets{read: time.Now(), state: ts.Guard.RestoreState()}
 		_, err := ts.Store.Read(ctx, rows.KeyGate, &fresh.row)
 		return err

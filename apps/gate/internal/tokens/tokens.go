@@ -174,7 +174,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := lookups.RequireProved(p.PartyIfFresh(MaxStaleKeyAge, tk.Now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := lookups.RequireProved(p.PartyIfFresh(MaxKeyProofAgeDuringOutage, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -218,9 +218,9 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := Bearer{Scope: scope}.Grant()
 	switch {
-	case isGrant && errors.Is(err, lookups.ErrUnknownLog):
-		return &grant.Error{Reason: vault.Unavailable, RetryAfter: lookups.ErrUnknownLog.RetryAfter,
-			Detail: lookups.ErrUnknownLog.Detail}
+	case isGrant && errors.Is(err, lookups.ErrLogNotInTrustFile):
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: lookups.ErrLogNotInTrustFile.RetryAfter,
+			Detail: lookups.ErrLogNotInTrustFile.Detail}
 	case isGrant && vault.Temporary(err):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}
@@ -238,7 +238,7 @@ func (tk *Service) spend(ctx context.Context, a *grant.Assertion) error {
 	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
 
 	return tk.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
-		if a.Issued.Unix() < tk.Guard.LastRestore() { // the store may have lost the record of its use
+		if a.Issued.Unix() < tk.Guard.LastRestoreTime() { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.Now().UTC().Format(time.RFC3339))

@@ -58,7 +58,7 @@ func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, held
 		if old := t.File(at); old != nil {
 			entry.Version = old.Blob
 		}
-		counter = journal.RecordEntry(t, at.Holder, tr.Now(), entry)
+		counter = journal.QueueEntryWithNextCounter(t, at.Holder, tr.Now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
 		f.Counter = journal.NextAccountCounter(t, at.Holder, tr.Now())
 	}
@@ -81,14 +81,14 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 	}
 
 	if f == nil {
-		t.Delete(rows.PrefixFile + at.Route())
+		t.Delete(rows.PrefixFile + at.RelativeURLPath())
 	} else {
-		t.Put(rows.PrefixFile+at.Route(), f)
+		t.Put(rows.PrefixFile+at.RelativeURLPath(), f)
 		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
 	}
 
 	accounts.AddFolderUsage(t, p, change, heldChange)
-	t.RecordChange(at) // for the companies that subscribe to changes
+	t.RecordFileChange(at) // for the companies that subscribe to changes
 	return key
 }
 
@@ -96,7 +96,7 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 // journal.DeletedByMove. It goes into the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	if by == journal.DeletedByMove {
-		t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
+		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 	}
 
 	a := t.Account(p.Holder)
@@ -105,7 +105,7 @@ func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	p.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(p.Holder, a)
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
-	accounts.MarkLeftIfNoFolders(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
+	accounts.MarkAwayIfNoFolders(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
 }
 
 // MarkCustomerRemoved flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
@@ -119,7 +119,7 @@ func MarkCustomerRemoved(t *rows.Txn, holder registry.ID) {
 // UndeleteFolder takes a folder out of the trash, and stores its row.
 func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
-	t.DeleteLeftovers(p.Holder, t.UpstreamFolder(p.Path))
+	t.ForgetLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path))
 	a := t.Account(p.Holder)
 	a.Live.Add(1, p.Usage)
 	p.Deleted = ""
@@ -128,14 +128,14 @@ func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
 
 	const away = false // with a folder, the holder is a customer again
-	accounts.SetLeftVault(t, p.Holder, away, time.UnixMicro(p.Act))
+	accounts.SetCustomerAway(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
 // List returns a page of a holder's trash.
 func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.Store.View(ctx, func(t *rows.Txn) error {
-		holdStart := rollback.ReadLossHistory(t).PurgeHoldStart() // after a loss of writes, each item's retention period restarts
+		holdStart := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince() // after a loss of writes, each item's retention period restarts
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
@@ -159,7 +159,7 @@ func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vaul
 // prevent the restore.
 func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
 	if a.Blocked {
-		return rows.ErrBlocked
+		return rows.ErrCustomerBlocked
 	}
 	if a.Removed && tr.ByInvitation {
 		return accounts.ErrCustomerRemoved
@@ -179,9 +179,9 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 				return grant.Errorf(vault.Conflict, "the provider has given this folder to somebody else")
 			}
 			if c := t.ClaimOnFolder(holder, t.UpstreamFolder(p.Path)); c.State != "" {
-				journal.RecordClaim(t, c, rows.ClaimAssigned, tr.Now())
+				journal.RecordFolderClaim(t, c, rows.ClaimAssigned, tr.Now())
 			}
-			p.Act = journal.RecordEntry(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
+			p.Act = journal.QueueEntryWithNextCounter(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
 			tr.UndeleteFolder(t, p)
 			return nil
 		}
@@ -196,7 +196,7 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 
 		entry := journal.NewEntry(p, journal.EntryUndelete, d.Name)
 		entry.Version = d.File.Blob
-		d.File.Act = journal.RecordEntry(t, holder, tr.Now(), entry)
+		d.File.Act = journal.QueueEntryWithNextCounter(t, holder, tr.Now(), entry)
 		tr.ReplaceFile(t, at, &d.File, rows.Usage{})
 		return nil
 	})
@@ -251,7 +251,7 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
-	holdStart := rollback.ReadLossHistory(t).PurgeHoldStart()
+	holdStart := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()
 	if holdStart != 0 && tr.Provider.NowLowerBound().Before(time.Unix(holdStart, 0).Add(accounts.TrashRetention)) {
 		return false, ErrPurgeOnHold
 	}
@@ -259,9 +259,9 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	var p rows.Folder
 	ownsFolder := t.Get(rows.PrefixStrandFolder+d.Path, &p) && p.Holder == holder // an unfinished erasure may have freed the path
 	if d.Name != "" {
-		tr.DropFile(t, holder, d.File)
+		tr.ReleaseFileStorage(t, holder, d.File)
 	} else if ownsFolder {
-		if gone := tr.DropFolder(t, p); !gone {
+		if gone := tr.PurgeFolderBatch(t, p); !gone {
 			return false, nil
 		}
 	}
@@ -269,22 +269,22 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	if ownsFolder && requested {
 		entry := journal.NewEntry(p, journal.EntryPurge, d.Name)
 		entry.Version = d.File.Blob
-		journal.RecordEntry(t, holder, tr.Now(), entry)
+		journal.QueueEntryWithNextCounter(t, holder, tr.Now(), entry)
 	}
 	t.Delete(rows.PrefixTrash + key)
 	return true, nil
 }
 
-// DropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
-func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
+// ReleaseFileStorage frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
+func (tr *Bin) ReleaseFileStorage(t *rows.Txn, holder registry.ID, f rows.File) {
 	a := t.Account(holder)
 	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
 	t.PutAccount(holder, a)
 	t.ScheduleJob(rows.DueImmediately, rows.JobDeleteBlob, f.Blob)
 }
 
-// DropFiles permanently removes one batch of a folder's files. It returns true after the last batch.
-func (tr *Bin) DropFiles(t *rows.Txn, p rows.Folder) (done bool) {
+// PurgeFileBatch permanently removes one batch of a folder's files. It returns true after the last batch.
+func (tr *Bin) PurgeFileBatch(t *rows.Txn, p rows.Folder) (done bool) {
 	// First delete the files' revision rows. If any remain, leave the rest to the next call.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
 	found := t.DeleteBatch(revisionKeys)
@@ -305,9 +305,9 @@ func (tr *Bin) DropFiles(t *rows.Txn, p rows.Folder) (done bool) {
 	return len(batch) < rows.PageSize
 }
 
-// DropFolder is like DropFiles, but also removes the folder after the last batch.
-func (tr *Bin) DropFolder(t *rows.Txn, p rows.Folder) (done bool) {
-	if !tr.DropFiles(t, p) {
+// PurgeFolderBatch is like PurgeFileBatch, but also removes the folder after the last batch.
+func (tr *Bin) PurgeFolderBatch(t *rows.Txn, p rows.Folder) (done bool) {
+	if !tr.PurgeFileBatch(t, p) {
 		return false
 	}
 	accounts.AddFolderUsage(t, p, rows.Usage{Places: -1}, rows.Usage{Places: -1})

@@ -236,9 +236,9 @@ func (u *Upload) Sum() []byte { return u.hash.Sum(nil) }
 // Digest is like Sum, but returns the hash in the format that receipts use.
 func (u *Upload) Digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
-// Extension returns the file name extension for an appended file, based on its media type. It never returns an executable's
+// FileExtension returns the file name extension for an appended file, based on its media type. It never returns an executable's
 // extension.
-func (u *Upload) Extension() string {
+func (u *Upload) FileExtension() string {
 	mediaType, _, _ := mime.ParseMediaType(u.MediaType)
 	return map[string]string{"application/json": ".json", "application/x-ndjson": ".ndjson", "application/pdf": ".pdf",
 		"text/csv": ".csv", "text/plain": ".txt", "image/png": ".png", "image/jpeg": ".jpg"}[mediaType]

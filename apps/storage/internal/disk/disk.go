@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// Space returns the free and the total bytes of f's file system, or zeros if they are unknown.
-func Space(f *os.File) (free, total int64) {
+// FreeAndTotalBytes returns the free and the total bytes of f's file system, or zeros if they are unknown.
+func FreeAndTotalBytes(f *os.File) (free, total int64) {
 	var stat syscall.Statfs_t
 	if syscall.Fstatfs(int(f.Fd()), &stat) != nil {
 		return 0, 0

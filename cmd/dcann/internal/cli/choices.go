@@ -9,14 +9,14 @@ import (
 
 // RestrictFlagValues restricts a flag to the given values. program.SetFlag rejects any other value, and shell completion offers these.
 func RestrictFlagValues(c *cobra.Command, flag string, values ...string) {
-	program.SetChoices(c.Flag(flag), values...)
+	program.SetAllowedValues(c.Flag(flag), values...)
 }
 
 // RegisterFlagCompletions registers shell completions for the restricted flags of c and its subcommands. Call it only when the
 // shell asks for completions: cobra stores them in a global map, which keeps the whole command tree in memory.
 func RegisterFlagCompletions(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if values := program.ChoicesOf(f); values != nil {
+		if values := program.AllowedValuesOf(f); values != nil {
 			// This fails only if the flag is already registered, which happens when two commands share it.
 			_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 		}

@@ -16,8 +16,8 @@ import (
 
 var plainArgument = regexp.MustCompile(`^[\pL\pN_./:=,@%+-]+$`)
 
-// CommandLine formats args as a dcann command line, quoted for a shell.
-func CommandLine(args []string) string {
+// FormatCommandLine formats args as a dcann command line, quoted for a shell.
+func FormatCommandLine(args []string) string {
 	line := "dcann"
 	for _, arg := range args {
 		if !plainArgument.MatchString(arg) {
@@ -49,8 +49,8 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 	})
 }
 
-// CleanArgs normalises the DIDs in args in place, and warns if --country or --jurisdiction looks like a mistake.
-func CleanArgs(s *program.Session, c *cobra.Command, args []string) {
+// NormaliseArgs normalises the DIDs in args in place, and warns if --country or --jurisdiction looks like a mistake.
+func NormaliseArgs(s *program.Session, c *cobra.Command, args []string) {
 	if strings.Contains(c.Use, "DID") {
 		for i, arg := range args {
 			args[i] = program.NormaliseID(arg)

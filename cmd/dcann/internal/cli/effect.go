@@ -22,8 +22,8 @@ const (
 	Serves    = "runs until it is stopped"
 )
 
-// ReloadsOnSIGHUP is the annotation of a server command that reloads on SIGHUP instead of exiting.
-const ReloadsOnSIGHUP = "reloads"
+// SIGHUPReloadAnnotation is the annotation of a server command that reloads on SIGHUP instead of exiting.
+const SIGHUPReloadAnnotation = "reloads"
 
 // YesHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
 const YesHelpAnnotation = "yes"

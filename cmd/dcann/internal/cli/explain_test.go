@@ -18,7 +18,7 @@ func TestHintsArePrintedInEveryOutputFormat(t *testing.T) {
 	tag := errtag.New("Try %s")
 	refusal := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", Cause: cause.NoLeader, RetryAfter: time.Second}
 	err := tag.Wrap(tag.Wrap(errtext.AddPrivateDetails(refusal, "n1 is down"), "https://u:secret@a.example"), "https://u:secret@a.example")
-	hint := program.Hints(err)[0]
+	hint := program.ErrorHints(err)[0]
 	if strings.Contains(hint, "secret") || !strings.HasSuffix(hint, "@a.example") {
 		t.Fatalf("the hint is %q: expected the URL without its password", hint)
 	}

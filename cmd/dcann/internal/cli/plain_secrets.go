@@ -13,13 +13,13 @@ const UnencryptedSecretsAnnotation = "plain secrets"
 // EncryptKeysAdvice is the UnencryptedSecretsAnnotation advice for a command that generates several keys.
 const EncryptKeysAdvice = "leave it out, and encrypt the new keys afterwards with dcann key seal"
 
-// MarkWritesUnencryptedSecrets makes the root command reject --passphrase-file for c, with the given advice. Do not mark a
+// AnnotateUnencryptedSecrets makes the root command reject --passphrase-file for c, with the given advice. Do not mark a
 // command that may need the passphrase to decrypt a key. Such a command calls Session.RejectUnusedPassphrase.
-func MarkWritesUnencryptedSecrets(c *cobra.Command, advice string) {
+func AnnotateUnencryptedSecrets(c *cobra.Command, advice string) {
 	annotate(c, UnencryptedSecretsAnnotation, advice)
 }
 
-// RejectIneffectivePassphrase rejects --passphrase-file for a command marked with MarkWritesUnencryptedSecrets. The root command calls it before
+// RejectIneffectivePassphrase rejects --passphrase-file for a command marked with AnnotateUnencryptedSecrets. The root command calls it before
 // reading environment variables.
 func RejectIneffectivePassphrase(c *cobra.Command) error {
 	if advice := c.Annotations[UnencryptedSecretsAnnotation]; advice != "" && c.Flags().Changed("passphrase-file") {

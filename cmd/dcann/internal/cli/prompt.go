@@ -31,19 +31,19 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	case !p.Interactive():
 		return false, errtag.Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
-	return p.Session.Ask(ctx, question)
+	return p.Session.AskYesNo(ctx, question)
 }
 
-// RequireConfirmation is like Confirm, but returns walletdir.ErrDeclined if the user answers no.
+// RequireConfirmation is like Confirm, but returns walletdir.ErrPromptDeclined if the user answers no.
 func (p *Prompt) RequireConfirmation(ctx context.Context, lines []string, question string) error {
 	yes, err := p.Confirm(ctx, lines, question)
 	if err == nil && !yes {
-		return walletdir.ErrDeclined
+		return walletdir.ErrPromptDeclined
 	}
 	return err
 }
 
-// ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrDeclined if the user
+// ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrPromptDeclined if the user
 // answers no. With neither a terminal nor --yes, it returns a usage error such as "nothing was signed". The done argument
 // supplies the last word.
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
@@ -54,18 +54,18 @@ func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	return p.ConfirmIfInteractive(ctx)
 }
 
-// ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrDeclined if the user answers no. Without a terminal, or
+// ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrPromptDeclined if the user answers no. Without a terminal, or
 // with --yes, it returns nil.
 func (p *Prompt) ConfirmIfInteractive(ctx context.Context) error {
 	if !p.Interactive() {
 		return nil
 	}
-	yes, err := p.Session.Ask(ctx, "Do you want that?")
+	yes, err := p.Session.AskYesNo(ctx, "Do you want that?")
 	switch {
 	case errors.Is(err, context.Canceled):
 		return errtag.Usagef("no answer was typed at the prompt, so nothing was done")
 	case err == nil && !yes:
-		return walletdir.ErrDeclined
+		return walletdir.ErrPromptDeclined
 	}
 	return err
 }

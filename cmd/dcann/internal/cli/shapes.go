@@ -47,8 +47,8 @@ type ShapeFlags struct {
 	since MonthFlag
 }
 
-// Add registers the flags. usage is the help text of --shape.
-func (f *ShapeFlags) Add(to *pflag.FlagSet, usage string) {
+// AddTo registers the flags. usage is the help text of --shape.
+func (f *ShapeFlags) AddTo(to *pflag.FlagSet, usage string) {
 	to.StringSliceVar(&f.typed, "shape", nil, usage)
 	to.Var(&f.since, "since", "with --shape: limit to records from this month on, such as 2026-01 (default: all)")
 }

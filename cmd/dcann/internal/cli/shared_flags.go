@@ -57,7 +57,7 @@ func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 	flags.StringVar((*string)(&s.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
 	flags.StringVar(&s.OutboxDir, "outbox", "", "directory for signed requests that are awaiting a response (DCANN_OUTBOX; default: next to the key)")
 	flags.StringVar(&s.TrustFile, "trust", "", "trust `file` with the keys that must sign a proof (DCANN_TRUST; default: trust.txt in your wallet directory)")
-	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", program.PassphraseUsage)
+	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", program.PassphraseFlagHelp)
 	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long to wait for an operation's proof; 0 saves no proof (DCANN_PROOF_WAIT)")
 	program.AllowNeverAsValue(flags, "0s", "retry", "proof-wait")
 }
@@ -72,7 +72,7 @@ func InitSession(s *program.Session, c *cobra.Command) error {
 		return err
 	}
 
-	for _, name := range program.SharedFlags() {
+	for _, name := range program.SharedFlagNames() {
 		if err := s.SetFromEnv(c.Flags().Lookup(name)); err != nil {
 			return err
 		}

@@ -48,8 +48,8 @@ func SuggestCommand(c *cobra.Command, words []string) string {
 
 var seeHelp = errtag.New("See %s --help") // the argument is the command's path
 
-// FlagError turns a flag parsing error into a usage error that points to the command's help.
-func FlagError(c *cobra.Command, err error) error {
+// FlagUsageError turns a flag parsing error into a usage error that points to the command's help.
+func FlagUsageError(c *cobra.Command, err error) error {
 	if words := c.Flags().Args(); len(words) > 0 && c.HasSubCommands() && !strings.Contains(c.Use, " ") {
 		return noCommand(c, words) // a mistyped subcommand is the real cause
 	}

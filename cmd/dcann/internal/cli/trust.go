@@ -18,7 +18,7 @@ func ReadTrustFile(s *program.Session) (text []byte, path string, err error) {
 	if path = s.TrustFile; path == "" && s.Wallet != "" {
 		path = s.Wallet.TrustFile()
 	}
-	if text, err = program.ReadTrust(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
+	if text, err = program.ReadTrustFile(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
 		err = ErrNoTrustFile
 	}
 	return text, path, err

@@ -18,7 +18,7 @@ func AbsolutePath(path string) string {
 	return path
 }
 
-var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), string(grant.LinkBroadband), string(grant.LinkBank)}
+var IdentityLinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), string(grant.LinkBroadband), string(grant.LinkBank)}
 
 var ErrNoWallet = errtag.Usagef("there is no wallet directory: name one with --wallet")
 

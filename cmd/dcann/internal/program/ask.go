@@ -38,9 +38,9 @@ func unlessDone[T any](ctx context.Context, read func() (T, error)) (none T, _ e
 	}
 }
 
-// Ask prompts until the user answers yes or no. There is no default, because an empty line may be left over from pasted text. End
+// AskYesNo prompts until the user answers yes or no. There is no default, because an empty line may be left over from pasted text. End
 // of input and an interrupt are errors.
-func (s *Session) Ask(ctx context.Context, question string) (yes bool, err error) {
+func (s *Session) AskYesNo(ctx context.Context, question string) (yes bool, err error) {
 	if s.answers == nil {
 		s.answers = bufio.NewScanner(s.Stdin)
 	}

@@ -43,10 +43,10 @@ func ExitCode(err error) int {
 	return ExitRefused
 }
 
-// ConfigError turns an error of kind Invalid into a usage error, because the same command would fail again. A
+// ClassifyConfigError turns an error of kind Invalid into a usage error, because the same command would fail again. A
 // full disk becomes Unavailable, because the same command succeeds once there is space. Other errors stay as
 // they are.
-func ConfigError(err error) error {
+func ClassifyConfigError(err error) error {
 	switch {
 	case errors.Is(err, registry.Invalid):
 		return errtag.Usage(err)

@@ -44,14 +44,14 @@ func (s *Session) SetFromEnv(f *pflag.Flag) error {
 
 const choicesAnnotation = "dcann_choices"
 
-// SetChoices declares the allowed values of a flag, which SetFlag enforces.
-func SetChoices(f *pflag.Flag, values ...string) { annotate(f, choicesAnnotation, values...) }
+// SetAllowedValues declares the allowed values of a flag, which SetFlag enforces.
+func SetAllowedValues(f *pflag.Flag, values ...string) { annotate(f, choicesAnnotation, values...) }
 
-// ChoicesOf returns the values declared with SetChoices, or nil.
-func ChoicesOf(f *pflag.Flag) []string { return f.Annotations[choicesAnnotation] }
+// AllowedValuesOf returns the values declared with SetAllowedValues, or nil.
+func AllowedValuesOf(f *pflag.Flag) []string { return f.Annotations[choicesAnnotation] }
 
-// SharedFlags returns the flags that all commands share. Each also has an environment variable.
-func SharedFlags() []string {
+// SharedFlagNames returns the flags that all commands share. Each also has an environment variable.
+func SharedFlagNames() []string {
 	return []string{"registry", "ca", "insecure", "proxy-all", "proxy-by-name", "output", "timeout", "retry", "wallet", "outbox", "trust",
 		"proof-wait", "passphrase-file"}
 }

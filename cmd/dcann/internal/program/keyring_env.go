@@ -20,8 +20,8 @@ import (
 // users can see a command line.
 const PassphraseEnvName = EnvPrefix + "PASSPHRASE"
 
-// PassphraseUsage is the help text of --passphrase-file.
-const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseEnvName + ", or prompt)"
+// PassphraseFlagHelp is the help text of --passphrase-file.
+const PassphraseFlagHelp = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseEnvName + ", or prompt)"
 
 var errNoPassphrase = fmt.Errorf("%w: give --passphrase-file, or set %s", keyring.ErrNoTerminal, PassphraseEnvName)
 

@@ -49,8 +49,8 @@ func (n *Network) Close() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.shared != nil {
-		outbound.CloseIdle(n.shared.unguarded)
-		outbound.CloseIdle(n.shared.guarded)
+		outbound.CloseIdleConnections(n.shared.unguarded)
+		outbound.CloseIdleConnections(n.shared.guarded)
 	}
 }
 
@@ -63,18 +63,18 @@ func (n *Network) Client() (*client.Client, error) { return n.ClientWithConsiste
 // ClientWithConsistency returns a new client for --registry that reads with the given consistency. An empty value selects the
 // registry's default.
 func (n *Network) ClientWithConsistency(how wire.Consistency) (*client.Client, error) {
-	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
+	return n.ClientWithOptions(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
 		DescriptionAge: descriptionAge})
 }
 
-// ClientWith returns a new client for --registry with the options o, to which it adds the transport and the user agent.
-func (n *Network) ClientWith(o client.Options) (*client.Client, error) {
-	return n.ClientAt(n.session.Registry, "--registry", o)
+// ClientWithOptions returns a new client for --registry with the options o, to which it adds the transport and the user agent.
+func (n *Network) ClientWithOptions(o client.Options) (*client.Client, error) {
+	return n.ClientForURL(n.session.Registry, "--registry", o)
 }
 
-// ClientAt is like ClientWith, but connects to base, the value of the named flag. The client follows referrals to other
+// ClientForURL is like ClientWithOptions, but connects to base, the value of the named flag. The client follows referrals to other
 // countries. Only a registry on this machine may refer it to a non-public or non-https address.
-func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client, error) {
+func (n *Network) ClientForURL(base, flag string, o client.Options) (*client.Client, error) {
 	t, err := n.Transport()
 	if err != nil {
 		return nil, err

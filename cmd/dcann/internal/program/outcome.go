@@ -20,9 +20,9 @@ type outcome struct {
 	parent                      *Session // see NewIsolatedSession
 }
 
-// RecordSecurityFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before it
+// RecordTrustAndPassphraseFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before it
 // applies the environment.
-func (s *Session) RecordSecurityFlags(flags *pflag.FlagSet) {
+func (s *Session) RecordTrustAndPassphraseFlags(flags *pflag.FlagSet) {
 	s.outcome.typedTrust = flags.Changed("trust")
 	s.outcome.typedPassphrase = flags.Changed("passphrase-file")
 }
@@ -36,7 +36,7 @@ func (s *Session) RejectUnusedPassphrase(advice string, laterKeys ...string) err
 	}
 	for _, name := range laterKeys {
 		file, _ := s.Keyring().KeyPath(name)
-		if key, _ := keyring.PeekKey(file); key.Encrypted {
+		if key, _ := keyring.ReadWithoutDecrypting(file); key.Encrypted {
 			return nil
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // ShowIdentifier prints the label only if both streams are terminals. A script that captures stdout gets only the name.
-func TestShowNamePrintsLabelOnlyOnTerminal(t *testing.T) {
+func TestIdentifierIsLabelledOnlyOnTerminal(t *testing.T) {
 	t.Parallel()
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0) // it echoes what is written to it
 	if err != nil {

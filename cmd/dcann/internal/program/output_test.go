@@ -12,7 +12,7 @@ func TestPrintLabelled(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
 		var b strings.Builder
-		PrintLabelled(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
+		PrintLabelledRows(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
 		if b.String() != want {
 			t.Errorf("with the name %q: got %q: expected %q", name, b.String(), want)
 		}

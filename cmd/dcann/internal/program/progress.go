@@ -17,7 +17,7 @@ type Progress struct {
 	told time.Time
 }
 
-func (s *Session) Progress(what string) *Progress {
+func (s *Session) NewProgress(what string) *Progress {
 	p := &Progress{what: what, now: s.Now}
 	if s.StderrIsTerminal() {
 		p.w = s.Stderr

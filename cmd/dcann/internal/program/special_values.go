@@ -32,9 +32,9 @@ func AllowNeverAsValue(flags *pflag.FlagSet, off string, names ...string) {
 	}
 }
 
-// ZeroMeansDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
+// DeclareZeroAsDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
 // a warning.
-func ZeroMeansDefault(flags *pflag.FlagSet, names ...string) {
+func DeclareZeroAsDefault(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f := flags.Lookup(name)
 		value := f.DefValue
@@ -75,9 +75,9 @@ func annotate(f *pflag.Flag, key string, values ...string) {
 	f.Annotations[key] = values
 }
 
-// MeansDisabled reports whether a value is one of the words that switch a setting off.
-func MeansDisabled(typed string) bool {
-	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.Trim(typed)))
+// IsOffValue reports whether a value is one of the words that switch a setting off.
+func IsOffValue(typed string) bool {
+	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.TrimSpaceAndQuotes(typed)))
 }
 
 // valueWarning returns a warning if the value just assigned to f is probably a mistake, or else "".
@@ -95,7 +95,7 @@ func valueWarning(f *pflag.Flag) string {
 
 // checkUnambiguous rejects a number that has two likely readings, and names both.
 func checkUnambiguous(valueType, typed string) error {
-	number := input.Trim(typed)
+	number := input.TrimSpaceAndQuotes(typed)
 	if valueType == "float64" && dotBeforeThreeDigits.MatchString(number) {
 		return fmt.Errorf("the number is ambiguous: write %s if the dot separates thousands, or else %s",
 			input.NormaliseInt(number), asFraction(number))

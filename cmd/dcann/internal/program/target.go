@@ -51,8 +51,8 @@ const (
 	BackupFile OutputKind = "backup"
 )
 
-// Stdout is the path that means standard output.
-const Stdout = "-"
+// StdoutPath is the path that means standard output.
+const StdoutPath = "-"
 
 const targetAnnotation = "dcann_target"
 
@@ -76,9 +76,9 @@ func (t OutputKind) streams() bool {
 // Check returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
 func (t OutputKind) Check(path string) error {
 	switch {
-	case path == "", path == Stdout && t.streams():
+	case path == "", path == StdoutPath && t.streams():
 		return nil
-	case path == Stdout:
+	case path == StdoutPath:
 		return errors.New("this cannot go to standard output: give a name in place of -")
 	case t == NewFile, t == NewOrStdout:
 		return checkNew(path)
@@ -156,7 +156,7 @@ func (s *Session) AddOutputPath(t OutputKind, path string, args []string) error 
 // inputs.
 func (s *Session) checkNotInput(path string, inputs ...string) error {
 	out, err := os.Stat(path)
-	if err != nil || path == Stdout || !out.Mode().IsRegular() {
+	if err != nil || path == StdoutPath || !out.Mode().IsRegular() {
 		return nil
 	}
 
@@ -217,7 +217,7 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 
 	info, absent := os.Lstat(path)
 	switch {
-	case path == Stdout:
+	case path == StdoutPath:
 		_, err := s.Stdout.Write(content)
 		return err
 	case t == NewFile, t == NewOrStdout, t == ResumableFile:

@@ -13,7 +13,7 @@ import (
 )
 
 // The existing files are in the format that 0.20.0 wrote.
-func TestOutputPathOverwritesOnlyFileOfSameKind(t *testing.T) {
+func TestOutputMayOverwriteOnlyEarlierOutputOfSameKind(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:babc"
 	files := map[string]OutputKind{

@@ -34,8 +34,8 @@ func PrintTable(w io.Writer, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), rows)
 }
 
-// PrintLabelled is like PrintTable, for rows of a label and a value. The label column has the given minimum width.
-func PrintLabelled(w io.Writer, width int, rows [][]string) {
+// PrintLabelledRows is like PrintTable, for rows of a label and a value. The label column has the given minimum width.
+func PrintLabelledRows(w io.Writer, width int, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
 }
 

@@ -89,7 +89,7 @@ func (n *Network) transports() (*sharedTransports, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.shared = &sharedTransports{outbound.NewReloadingTransport(config, outbound.NewFailover), outbound.NewReloadingTransport(config, n.NewPublicOnlyTransport)}
+	n.shared = &sharedTransports{outbound.NewReloadingTransport(config, outbound.NewFailoverTransport), outbound.NewReloadingTransport(config, n.NewPublicOnlyTransport)}
 	return n.shared, nil
 }
 

@@ -28,7 +28,7 @@ func SetFlag(f *pflag.Flag, typed string) error {
 
 func set(f *pflag.Flag, value pflag.Value, typed string) error {
 	delete(f.Annotations, warningAnnotation)
-	if off := f.Annotations[neverAnnotation]; off != nil && MeansDisabled(typed) {
+	if off := f.Annotations[neverAnnotation]; off != nil && IsOffValue(typed) {
 		return value.Set(off[0])
 	}
 
@@ -60,11 +60,11 @@ func setByType(f *pflag.Flag, value pflag.Value, typed string) (err error) {
 		typed = strconv.FormatBool(yes)
 	case "int", "int64", "uint", "uint64":
 		if f.Name == "discount" {
-			typed = strings.TrimSuffix(input.Trim(typed), "%")
+			typed = strings.TrimSuffix(input.TrimSpaceAndQuotes(typed), "%")
 		}
 		return expecting(value.Set(input.NormaliseInt(typed)), "a whole number")
 	case "float64":
-		return expecting(value.Set(input.Trim(typed)), "a number such as 2.5")
+		return expecting(value.Set(input.TrimSpaceAndQuotes(typed)), "a number such as 2.5")
 	case "string", "stringArray":
 		typed, err = clean(f, typed)
 	case "stringSlice":
@@ -150,7 +150,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 			return string(country), err
 		}
 	case "follow":
-		if strings.EqualFold(input.Trim(typed), "all") {
+		if strings.EqualFold(input.TrimSpaceAndQuotes(typed), "all") {
 			return "all", nil
 		}
 		country, err := input.ParseCountry(typed)
@@ -160,7 +160,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 			return string(op), nil
 		}
 	case "log-level", "log-format":
-		return strings.Replace(strings.ToLower(input.Trim(typed)), "warning", "warn", 1), nil
+		return strings.Replace(strings.ToLower(input.TrimSpaceAndQuotes(typed)), "warning", "warn", 1), nil
 	case "operator", "contact", "name":
 		return strings.TrimSpace(typed), nil
 	case "lei":
@@ -172,7 +172,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "registry", "to-registry", "endpoint", "redirect-uri", "wallet-url", "terms", "location", "licence", "upstream",
 		"bucket-endpoint", "http", "listen", "monitor", "node-listen", "node-address", "log-host", "origin", "trusted-proxies",
 		"invitation", "after":
-		return afterComma.ReplaceAllString(input.Trim(typed), ",$1"), nil
+		return afterComma.ReplaceAllString(input.TrimSpaceAndQuotes(typed), ",$1"), nil
 	}
 	return typed, nil
 }

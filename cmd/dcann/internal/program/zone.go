@@ -19,8 +19,8 @@ type ZoneFlags struct {
 	root    string
 }
 
-// Add adds --zone and --zone-root. Several commands may share them.
-func (z *ZoneFlags) Add(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
+// AddTo adds --zone and --zone-root. Several commands may share them.
+func (z *ZoneFlags) AddTo(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
 
 // set returns the flag set, creating it if needed, so that a command without these flags can still read their environment
 // variables.

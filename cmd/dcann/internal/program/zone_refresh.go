@@ -103,7 +103,7 @@ func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) 
 	reported := refresh.reported.Swap(true)
 	switch {
 	case refresh.follower.Zone() == nil:
-		return nil, ConfigError(refresh.err)
+		return nil, ClassifyConfigError(refresh.err)
 	case refresh.err == nil || reported:
 	case errors.Is(refresh.err, federation.ErrNotStored):
 		s.Say("WARNING: %v", refresh.err)

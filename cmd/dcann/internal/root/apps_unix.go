@@ -24,8 +24,8 @@ import (
 // The applications' hooks for "dcann config" and "dcann backup show".
 var (
 	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.WalletKind, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
-	showGateBackup      = gatecmd.ShowBackup
-	showConnectorBackup = connectorcmd.ShowBackup
+	showGateBackup      = gatecmd.PrintBackupSummary
+	showConnectorBackup = connectorcmd.PrintBackupSummary
 )
 
 // addApplicationServers adds the commands that run or administer an application's server.

@@ -27,8 +27,8 @@ type BackupSettings struct {
 	server     s3.Options
 }
 
-// Add adds the settings to a server's flags.
-func (b *BackupSettings) Add(f *pflag.FlagSet) {
+// AddFlags adds the settings to a server's flags.
+func (b *BackupSettings) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&b.Dir, "backup-dir", "", "location for the backup and restore commands: a directory, or s3://BUCKET/PREFIX")
 	f.StringSliceVar(&b.Recipients, "backup-recipients", nil, "age public `keys` (age1…) to encrypt backups to, or none; required outside test countries")
 	f.StringVar(&b.server.Endpoint, "backup-endpoint", "", "`URL` of the backup S3 server (default AWS_ENDPOINT_URL, or Amazon S3)")
@@ -40,15 +40,15 @@ func (b *BackupSettings) Add(f *pflag.FlagSet) {
 	f.StringVar(&b.server.CAFile, "backup-ca", "", "PEM `file` of CA certificates for the backup S3 server, instead of the system CAs")
 	f.StringVar(&b.server.Proxy, "backup-proxy", "", "proxy `URL` for the backup S3 server (default HTTPS_PROXY)")
 
-	Annotate(f, IsPath, "backup-credentials", "backup-ca")
-	Annotate(f, isPathOrURL, "backup-dir")
+	AnnotateFlags(f, IsPath, "backup-credentials", "backup-ca")
+	AnnotateFlags(f, isPathOrURL, "backup-dir")
 }
 
 // ReadBackupSettings reads only the backup settings, from the environment and from any server's configuration file. The path may
 // be empty.
 func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	b.Add(flags)
+	b.AddFlags(flags)
 	if err := setFromEnv(a, flags); err != nil || path == "" {
 		return b, err
 	}
@@ -97,12 +97,12 @@ func (b BackupSettings) S3Options() s3.Options {
 // RollbackWarningPrefix starts the warning for a server whose data is older than its backups.
 const RollbackWarningPrefix = "the server will be held at its next start: "
 
-// PredictFailure returns an error if backups will fail for a server with this country and data directory. It is a hard error if
+// CheckBackupsCanSucceed returns an error if backups will fail for a server with this country and data directory. It is a hard error if
 // the server has made backups before, because a timer may have been writing them unencrypted. Otherwise it is only a Warning,
 // because the server may have no timer yet.
-func (b BackupSettings) PredictFailure(country registry.Country, data string) error {
+func (b BackupSettings) CheckBackupsCanSucceed(country registry.Country, data string) error {
 	switch {
-	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !DisablesEncryption(value) }):
+	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoEncryptionValue(value) }):
 		return nil
 	case s3.IsURL(b.Dir):
 		return Warning("backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
@@ -158,7 +158,7 @@ func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
 // ParseRecipients parses age public keys, one per line. Text without a key is an error, so that a mistake never produces an
 // unencrypted backup. Only backups.NoEncryption yields an empty list.
 func ParseRecipients(text string) ([]age.Recipient, error) {
-	if DisablesEncryption(text) {
+	if IsNoEncryptionValue(text) {
 		return nil, nil
 	}
 	if IsAgeSecret(text) {
@@ -166,26 +166,26 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	}
 
 	//lint:ignore SA1019 X25519 keys are supported
-	recipients, err := age.ParseRecipients(TrimLines(text))
+	recipients, err := age.ParseRecipients(NewTrimmedLinesReader(text))
 	if err != nil {
 		return nil, fmt.Errorf("%w: expected a public key of age-keygen, which begins with age1", err)
 	}
 	return recipients, nil
 }
 
-// DisablesEncryption reports whether text is backups.NoEncryption, which selects unencrypted backups.
-func DisablesEncryption(text string) bool {
-	return strings.EqualFold(input.Trim(text), backups.NoEncryption)
+// IsNoEncryptionValue reports whether text is backups.NoEncryption, which selects unencrypted backups.
+func IsNoEncryptionValue(text string) bool {
+	return strings.EqualFold(input.TrimSpaceAndQuotes(text), backups.NoEncryption)
 }
 
 // IsAgeSecret reports whether text contains an age secret key, which must never appear in a message.
 func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
 
-// TrimLines removes the whitespace that pasting leaves around each line.
-func TrimLines(text string) *strings.Reader {
+// NewTrimmedLinesReader removes the whitespace that pasting leaves around each line.
+func NewTrimmedLinesReader(text string) *strings.Reader {
 	var trimmed strings.Builder
 	for line := range strings.Lines(text) {
-		trimmed.WriteString(input.Trim(line) + "\n")
+		trimmed.WriteString(input.TrimSpaceAndQuotes(line) + "\n")
 	}
 	return strings.NewReader(trimmed.String())
 }

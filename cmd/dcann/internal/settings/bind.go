@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/settingtag"
 )
 
-// Bind adds a flag for each field of the struct that settings points to. If names are given, it adds only those flags.
-func Bind(flags *pflag.FlagSet, settings any, only ...string) {
+// BindStructFlags adds a flag for each field of the struct that settings points to. If names are given, it adds only those flags.
+func BindStructFlags(flags *pflag.FlagSet, settings any, only ...string) {
 	for _, field := range settingtag.Fields(settings) {
 		if only == nil || slices.Contains(only, field.Name) {
 			BindField(flags, field)
@@ -71,7 +71,7 @@ func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 	}
 
 	if field.HasOption("path") {
-		Annotate(flags, IsPath, name)
+		AnnotateFlags(flags, IsPath, name)
 	}
 	if off := field.Tag.Get("never"); off != "" {
 		program.AllowNeverAsValue(flags, off, name)

@@ -27,9 +27,9 @@ func TestAdminSocketCallsAreLoggedWithoutQuery(t *testing.T) {
 	var lines strings.Builder
 	ctx, stop := context.WithCancel(t.Context())
 	served := make(chan error)
-	handler := adminrpc.Handle(func(*http.Request) (int, error) { return 0, registry.Errorf(registry.NotFound, "no such account") })
+	handler := adminrpc.JSONHandler(func(*http.Request) (int, error) { return 0, registry.Errorf(registry.NotFound, "no such account") })
 	log := slog.New(slog.NewTextHandler(&lines, nil))
-	socket := httpservice.HTTPServer(handler, log)
+	socket := httpservice.NewHTTPServer(handler, log)
 	httpservice.LogAdminRequests(socket, log)
 	go func() { served <- httpservice.ServeUntil(ctx, socket, l, 0, log) }()
 

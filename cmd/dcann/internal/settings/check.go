@@ -27,12 +27,12 @@ type CheckResult struct {
 	Problems []string `json:"problems"`
 	Warnings []string `json:"warnings,omitempty"`
 
-	Settings []Setting `json:"settings,omitempty"` // empty if there are problems, since reading may have stopped early
+	Settings []EffectiveSetting `json:"settings,omitempty"` // empty if there are problems, since reading may have stopped early
 }
 
-// Check validates a configuration file for the kind of server that recognises most of the file's settings. On a tie, the first
+// CheckConfigFile validates a configuration file for the kind of server that recognises most of the file's settings. On a tie, the first
 // kind wins.
-func Check(a *program.Session, kinds []Kind, path string) CheckResult {
+func CheckConfigFile(a *program.Session, kinds []Kind, path string) CheckResult {
 	result := CheckResult{File: path}
 	values, err := readFile(path)
 	if err != nil {
@@ -62,7 +62,7 @@ func Check(a *program.Session, kinds []Kind, path string) CheckResult {
 		if warning, ok := err.(Warning); ok {
 			result.Warnings = append(result.Warnings, string(warning))
 		} else if err != nil {
-			result.Problems = append(result.Problems, outbound.Redact(err.Error()))
+			result.Problems = append(result.Problems, outbound.RedactURLsInText(err.Error()))
 		}
 	}
 	if len(result.Problems) == 0 {
@@ -88,7 +88,7 @@ func (s *Settings) problems() []error {
 		all = append(all, s.loadOrganisation()...)
 	}
 	if s.kind.HasBackups {
-		all = append(all, s.Backups.PredictFailure(s.Organisation().Country(), s.Service.Data))
+		all = append(all, s.Backups.CheckBackupsCanSucceed(s.Organisation().Country(), s.Service.Data))
 	}
 
 	for _, warning := range s.Warnings {

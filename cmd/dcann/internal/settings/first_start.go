@@ -35,7 +35,7 @@ func (s *Settings) priorRunEvidence(ctx context.Context, backupDir string) (sign
 		remedies = append(remedies, "delete that file")
 	}
 
-	series := backups.OrganisationSeries(s.kind.Name, s.Organisation())
+	series := backups.OrganisationSeriesName(s.kind.Name, s.Organisation())
 	if backupDir != "" && backups.HasNonEmptyBackup(ctx, s.BackupEnv(), backupDir, series) {
 		signs = append(signs, "backup-dir has backups with its customers")
 		remedies = append(remedies, "give it a backup-dir of its own")

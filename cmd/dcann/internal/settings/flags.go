@@ -26,9 +26,9 @@ func (s *Flags) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
 }
 
-// SetDefaultLog sets the default logger, which libraries use. Only a TestMain replaces this function, so that several servers can
+// SetDefaultLogger sets the default logger, which libraries use. Only a TestMain replaces this function, so that several servers can
 // share a process.
-var SetDefaultLog = slog.SetDefault
+var SetDefaultLogger = slog.SetDefault
 
 // logHandler returns a constructor for the slog handler that --log-level and --log-format select.
 func (s *Flags) logHandler() (func(io.Writer) slog.Handler, error) {
@@ -71,8 +71,8 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 
 // AddPassphraseFlag adds --passphrase-file as a setting, for a server that has a key. It overrides the shared flag of that name.
 func AddPassphraseFlag(f *pflag.FlagSet) {
-	f.String("passphrase-file", "", program.PassphraseUsage)
-	Annotate(f, IsPath, "passphrase-file")
+	f.String("passphrase-file", "", program.PassphraseFlagHelp)
+	AnnotateFlags(f, IsPath, "passphrase-file")
 }
 
 const aliasAnnotation = "dcann_alias_of"

@@ -130,8 +130,8 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 		lines.Close()
 		os.Exit(program.ExitUnavailable)
 	}
-	SetDefaultLog(p.Log) // otherwise, libraries that use the default logger would block on stderr
-	return program.ConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
+	SetDefaultLogger(p.Log) // otherwise, libraries that use the default logger would block on stderr
+	return program.ClassifyConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
 }
 
 // checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command cannot check a path that
@@ -163,7 +163,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 		}
 	}
 
-	return server.OpenHTTP(ctx, p, s.Service, func(ctx context.Context, h *server.HTTP) (*server.Parts, error) {
+	return server.OpenHTTPServer(ctx, p, s.Service, func(ctx context.Context, h *server.HTTP) (*server.Parts, error) {
 		parts, err := s.Role.(Role).Open(ctx, &Env{s, h})
 		if err != nil {
 			return nil, err
@@ -198,7 +198,7 @@ func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
 	if k.HasSecretsFile {
 		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"
 	}
-	if socket := s.SocketPath(); socket != "" {
+	if socket := s.AdminSocketPath(); socket != "" {
 		u.Writes = append([]string{filepath.Dir(socket)}, u.Writes...)
 	}
 	if s.ReadyFile != "" {

@@ -23,10 +23,10 @@ func (s *Settings) AdminClient() (*AdminClient, error) {
 			"--data or --admin that the %s was started with", s.kind.Name)
 	case err != nil:
 		return nil, err
-	case s.SocketPath() == "":
+	case s.AdminSocketPath() == "":
 		return nil, errtag.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
 	}
 
-	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.SocketPath(), Retry: s.Session.Retry, StallTimeout: s.Session.Timeout}
+	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.AdminSocketPath(), Retry: s.Session.Retry, StallTimeout: s.Session.Timeout}
 	return &AdminClient{client, s.Backups}, nil
 }

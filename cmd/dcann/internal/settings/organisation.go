@@ -40,14 +40,14 @@ func (o *OrgSettings) add(s *Settings) {
 	f.StringVar(&o.Contact, "contact", "", "public e-mail address for the registry operator's questions about your accreditation")
 	f.StringVar(&o.admin, "admin", "", "admin socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
 	f.StringVar(&o.Monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
-	Bind(f, &s.Service, "limit-loopback")
-	Annotate(f, IsSocket, "admin")
-	Annotate(f, IsKey, "sign-key")
+	BindStructFlags(f, &s.Service, "limit-loopback")
+	AnnotateFlags(f, IsSocket, "admin")
+	AnnotateFlags(f, IsKey, "sign-key")
 }
 
 // check validates the settings without opening any file. The error is a usage error.
 func (o *OrgSettings) check(s *Settings) error {
-	if err := s.Require(s.kind.OrgSetting, "sign-key"); err != nil {
+	if err := s.RequireNonEmpty(s.kind.OrgSetting, "sign-key"); err != nil {
 		return err
 	}
 	id, err := input.ParseID(o.id)
@@ -82,7 +82,7 @@ func (o *OrgSettings) key() (id, file string) {
 func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
 	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id}
-	watched, err := pemfile.Watch(file, func() (jws.PrivateKey, error) { return s.Session.Keyring().ReadKey(file) })
+	watched, err := pemfile.Watch(file, func() (jws.PrivateKey, error) { return s.Session.Keyring().ReadPrivateKey(file) })
 	if err != nil {
 		err = errtag.Usagef("--sign-key: %w", err)
 	} else {
@@ -92,8 +92,8 @@ func (s *Settings) loadOrganisation() []error {
 	return []error{err, s.Org.Registries.load(s.Session)}
 }
 
-// SocketPath returns the path of the admin socket, or "" if there is none.
-func (s *Settings) SocketPath() string {
+// AdminSocketPath returns the path of the admin socket, or "" if there is none.
+func (s *Settings) AdminSocketPath() string {
 	switch {
 	case s.kind.OrgSetting == "" || s.Org.admin == httpservice.AdminSocketDisabled:
 		return ""
@@ -111,9 +111,9 @@ func (s *Settings) checkSocket() error {
 	switch {
 	case admin != "" && admin != httpservice.AdminSocketDisabled && !namesSocket:
 		return errtag.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
-	case len(s.SocketPath()) > httpservice.MaxSocketPath:
+	case len(s.AdminSocketPath()) > httpservice.MaxSocketPathLength:
 		return errtag.Usagef("the path of the admin socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
-			s.SocketPath(), httpservice.MaxSocketPath)
+			s.AdminSocketPath(), httpservice.MaxSocketPathLength)
 	}
 	return nil
 }

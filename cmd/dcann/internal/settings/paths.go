@@ -25,8 +25,8 @@ const (
 	isPathOrURL = "dcann_path_or_url"
 )
 
-// Annotate adds an annotation, such as IsPath, to the named flags.
-func Annotate(flags *pflag.FlagSet, as string, names ...string) {
+// AnnotateFlags adds an annotation, such as IsPath, to the named flags.
+func AnnotateFlags(flags *pflag.FlagSet, as string, names ...string) {
 	for _, name := range names {
 		if err := flags.SetAnnotation(name, as, nil); err != nil {
 			panic(err) // there is no such flag

@@ -45,11 +45,11 @@ func (s *RegistrySettings) add(f *pflag.FlagSet) {
 	f.StringVar(&s.ca, "ca", "", caUsage)
 	f.BoolVar(&s.proxyAll, "proxy-all", false, program.ProxyAllUsage)
 	f.BoolVar(&s.byName, "proxy-by-name", false, program.ProxyByNameUsage)
-	s.zone.Add(f)
+	s.zone.AddTo(f)
 	s.ZoneRefresh = federation.DefaultRefresh
 	s.Refresh = resolver.DefaultRefresh
-	Bind(f, s)
-	Annotate(f, IsPath, "trust", "ca", "zone-root")
+	BindStructFlags(f, s)
+	AnnotateFlags(f, IsPath, "trust", "ca", "zone-root")
 }
 
 // load reads the trust file and the zone's root file. It makes no network requests.
@@ -67,7 +67,7 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 // LoadTrust reads a server's trust file, its zone's root file, or both. With only a trust file, the returned Config has no Root,
 // and the nodes function selects the nodes to query.
 func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
-	nodes trustfile.NodesFunc) (*trustfile.File, federation.Config, error) {
+	nodes trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
 	zone, err := LoadZone(a, flags)
 	switch {
 	case err == nil:
@@ -87,7 +87,7 @@ func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
 	return file, zone, nil
 }
 
-// nodesFor implements trustfile.NodesFunc.
+// nodesFor implements trustfile.NodeURLsFunc.
 func (s *RegistrySettings) nodesFor(signers *proof.Trust) []string {
 	if len(s.nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
 		return []string{defaultNode}

@@ -61,17 +61,17 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
 	f.StringVar(&c.HTTP, address, k.DefaultAddress, "listen address, host:port; port 0 picks a free port")
 	c.Grace = k.Grace
-	Bind(f, c, "tls-cert", "tls-key", "shutdown-grace")
-	Bind(f, s)
+	BindStructFlags(f, c, "tls-cert", "tls-key", "shutdown-grace")
+	BindStructFlags(f, s)
 	program.ReadyFile.DeclareFlag(f, "ready-file")
-	Annotate(f, IsPath, "data")
+	AnnotateFlags(f, IsPath, "data")
 
 	c.Public = !k.FewConnections
 	if k.OrgSetting != "" {
 		s.Org.add(s)
 	}
 	if k.HasBackups {
-		s.Backups.Add(f)
+		s.Backups.AddFlags(f)
 	}
 	s.Role.Add(s)
 
@@ -104,12 +104,12 @@ func (s *Settings) variable(name string) string {
 // IsClientSetting reports whether client commands also read a setting. A Kind can use it as HasShortEnvName, so that only those
 // settings get a short environment variable.
 func IsClientSetting(name string) bool {
-	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlags(), name)
+	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlagNames(), name)
 }
 
-// ShareFlags adds the named server flags to c, a subcommand of the server's command. After Configure, the returned Settings hold
+// AddFlagsToSubcommand adds the named server flags to c, a subcommand of the server's command. After Configure, the returned Settings hold
 // the values that the server would have with the same environment and file.
-func (k Kind) ShareFlags(a *program.Session, c program.Command, names ...string) *Settings {
+func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range names {
 		c.Flags().AddFlag(s.Flags.Lookup(name))
@@ -118,7 +118,7 @@ func (k Kind) ShareFlags(a *program.Session, c program.Command, names ...string)
 }
 
 // Configure reads the remaining settings from the environment and the file. The error is a usage error.
-func (s *Settings) Configure() error { return Configure(s.Session, s.Flags) }
+func (s *Settings) Configure() error { return SetFromEnvAndFile(s.Session, s.Flags) }
 
 // AddNetworkFlags adds the shared flags --ca, --proxy-all and --proxy-by-name to the server's settings. An organisation's server
 // already has them.
@@ -126,11 +126,11 @@ func (s *Settings) AddNetworkFlags() {
 	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
 	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
 	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
-	Annotate(s.Flags, IsPath, "ca")
+	AnnotateFlags(s.Flags, IsPath, "ca")
 }
 
-// Require returns a usage error if one of these settings is empty.
-func (s *Settings) Require(names ...string) error {
+// RequireNonEmpty returns a usage error if one of these settings is empty.
+func (s *Settings) RequireNonEmpty(names ...string) error {
 	for _, name := range names {
 		if f := s.Flags.Lookup(name); f.Value.String() == "" {
 			return errtag.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.CommandName, s.kind.Name))
@@ -164,14 +164,14 @@ func (s *Settings) read() (err error) {
 	if s.Service.TrustedProxies, err = s.Common.TrustedProxies(); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.Require(required...), program.ConfigError(s.Service.Validate())); err != nil {
+	if err := cmp.Or(s.RequireNonEmpty(required...), program.ClassifyConfigError(s.Service.Validate())); err != nil {
 		return err
 	}
 
 	if err := cmp.Or(settingtag.Validate(s), settingtag.Validate(s.Service), s.Role.Check(s)); err != nil {
 		return errtag.Usage(err)
 	}
-	return program.ConfigError(httpservice.CheckAddresses(s.addresses()...))
+	return program.ClassifyConfigError(httpservice.CheckAddresses(s.addresses()...))
 }
 
 // ListenAddressAnnotation is the annotation for a Role's setting whose value is an additional listen address.

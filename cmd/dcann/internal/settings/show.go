@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Setting is the effective value of one server setting, with secrets redacted.
-type Setting struct {
+// EffectiveSetting is the effective value of one server setting, with secrets redacted.
+type EffectiveSetting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 	From  string `json:"from"` // "file", "default", or the name of a variable
@@ -18,7 +18,7 @@ type Setting struct {
 
 // inForce lists the non-empty settings and their sources, after Configure has run. Pass the same environment and file values that
 // Configure read.
-func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []Setting) {
+func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []EffectiveSetting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {
 		inFile[lookUp(flags, name)] = true
@@ -29,7 +29,7 @@ func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]file
 			return
 		}
 
-		s := Setting{Name: f.Name, Value: shownValue(f), From: "default"}
+		s := EffectiveSetting{Name: f.Name, Value: shownValue(f), From: "default"}
 		variables := program.EnvNamesOf(f)
 		set := slices.IndexFunc(variables, func(name string) bool {
 			_, ok := env[name]

@@ -7,7 +7,7 @@ import (
 )
 
 // A generated systemd unit must not take over shared directories, and must hide the files of other dcann servers.
-func TestSystemdUnitOwnsOnlyServerDirectories(t *testing.T) {
+func TestSystemdUnitDirectoryAccess(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		needs      HostRequirements

@@ -61,7 +61,7 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 		}
 
 		if !choice.worthWaiting || time.Since(started) > c.CatchUpTimeout {
-			return "", peerrpc.Unavailable("%s, so %s remains the leader: see dcann cluster status --config FILE, and try again",
+			return "", peerrpc.Unavailablef("%s, so %s remains the leader: see dcann cluster status --config FILE, and try again",
 				choice.reason, c.Name)
 		}
 		time.Sleep(2 * lifecycle.LeaderPollInterval)
@@ -77,14 +77,14 @@ func (c *Coordinator) TransferTo(name string) error {
 
 	address, _ := c.AddressOf(name)
 	future := c.Raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(address))
-	err := c.Life.Await(ctx, future)
+	err := c.Life.AwaitFuture(ctx, future)
 	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		c.Transfers.recordNewTransfer()
 	}
 
 	if err != nil {
 		c.Transfers.RecordPossibleHang() // the transfer may still be in progress
-		return peerrpc.Unavailable("leadership was not handed over: %v; node %s remains the leader", err, c.Name)
+		return peerrpc.Unavailablef("leadership was not handed over: %v; node %s remains the leader", err, c.Name)
 	}
 	return nil
 }

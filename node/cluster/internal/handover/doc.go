@@ -1,7 +1,7 @@
 // Package handover keeps leadership on a healthy node.
 //
 // Coordinator transfers leadership: it polls the other voters for their health, chooses the best one, and has Raft transfer
-// to it. StepDown starts such a transfer when the leader itself is unhealthy. Candidacy delays an unhealthy node in
+// to it. StepDownController starts such a transfer when the leader itself is unhealthy. Candidacy delays an unhealthy node in
 // elections. EarlyElection shortens the wait for a leader whose process is gone. TransferWatchdog stops a node on which a transfer
 // hangs.
 //

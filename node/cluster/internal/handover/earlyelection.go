@@ -47,9 +47,9 @@ type rival struct {
 	leaderless chan struct{} // closed at that rejection; a rival that requests pre-votes has no leader, and so grants them too
 }
 
-// Watch makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of this node's current
+// ShortenTimeoutIfLeaderIsGone makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of this node's current
 // leader, or "" if there is none. Call Watch periodically.
-func (e *EarlyElection) Watch(leader string) {
+func (e *EarlyElection) ShortenTimeoutIfLeaderIsGone(leader string) {
 	gone := e.isGone(leader)
 	if gone == e.leaderGone {
 		return

@@ -19,12 +19,12 @@ const (
 	retryDelay = 5 * time.Second
 )
 
-// StepDown makes an unhealthy leader give up leadership.
+// StepDownController makes an unhealthy leader give up leadership.
 //
 // An unhealthy node is either impaired, for example by a slow disk, or unable to lead. In both cases it transfers leadership to a
 // healthier voter. If the transfer fails, an impaired leader stays and retries. A leader that is unable to lead stops its Raft
 // traffic ("mutes itself"), so that the others time out and elect a new leader.
-type StepDown struct {
+type StepDownController struct {
 	Name          string // this node's name
 	Life          *lifecycle.Lifetime
 	Raft          Raft
@@ -47,12 +47,12 @@ type StepDown struct {
 }
 
 // Count returns the number of terms in which this node stepped down, or tried to.
-func (s *StepDown) Count() uint64 { return s.count.Load() }
+func (s *StepDownController) Count() uint64 { return s.count.Load() }
 
 // Run checks this node's health while it is the leader, and steps down if necessary. It returns when the node closes.
-func (s *StepDown) Run() { s.Life.Repeat(checkInterval, s.check) }
+func (s *StepDownController) Run() { s.Life.Repeat(checkInterval, s.check) }
 
-func (s *StepDown) check() {
+func (s *StepDownController) check() {
 	term := s.Raft.CurrentTerm()
 	if s.Contacts.Fault() == nil {
 		s.mutedWhenCutOff = false
@@ -78,7 +78,7 @@ func (s *StepDown) check() {
 }
 
 // faultsAsLeader returns this node's active faults. It returns nil if the node is not the leader, has failed, or is muted.
-func (s *StepDown) faultsAsLeader(term uint64) health.Faults {
+func (s *StepDownController) faultsAsLeader(term uint64) health.Faults {
 	if !s.Raft.IsLeader() || s.Life.Err() != nil || s.Replication.IsMuted(term) {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (s *StepDown) faultsAsLeader(term uint64) health.Faults {
 }
 
 // pollAndAct polls the other voters, and carries out the action that decideStepDown returns.
-func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
+func (s *StepDownController) pollAndAct(term uint64, faults health.Faults) {
 	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthierFilter(faults.Rank()))
 	now := time.Now()
 
@@ -106,7 +106,7 @@ func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
 }
 
 // stepDown transfers leadership to a healthier voter. If that fails, a node that is unable to lead mutes itself.
-func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) {
+func (s *StepDownController) stepDown(term uint64, faults health.Faults, poll pollResult) {
 	successor, err := s.Coordinator.findSuccessor(s.Life.Context(), healthierFilter(faults.Rank()))
 	if err != nil {
 		commit := s.Raft.CommitIndex()
@@ -133,12 +133,12 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) 
 }
 
 // mute stops this leader's heartbeats for the rest of the term. It works even if Raft's main loop hangs.
-func (s *StepDown) mute(term uint64, faults health.Faults) {
+func (s *StepDownController) mute(term uint64, faults health.Faults) {
 	s.Replication.Mute(term)
 	s.countAndLog(term, fmt.Sprintf("node %s stops sending Raft messages, so that the others elect a leader: %s", s.Name, faults))
 }
 
-func (s *StepDown) countAndLog(term uint64, what string, fields ...any) {
+func (s *StepDownController) countAndLog(term uint64, what string, fields ...any) {
 	if term != s.lastCountedTerm {
 		s.lastCountedTerm = term
 		s.count.Add(1)

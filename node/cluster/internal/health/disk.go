@@ -16,8 +16,8 @@ type Disk interface {
 	Probe(dir string) error
 }
 
-// ProbeFile is the name of the file that LocalDisk.Probe writes. Its content has no meaning.
-const ProbeFile = "alive"
+// DiskProbeFileName is the name of the file that LocalDisk.Probe writes. Its content has no meaning.
+const DiskProbeFileName = "alive"
 
 // LocalDisk implements Disk with the real file system.
 type LocalDisk struct{}
@@ -25,7 +25,7 @@ type LocalDisk struct{}
 func (LocalDisk) Free(dir string) (uint64, error) { return vfsutil.FreeSpace(dir) }
 
 func (LocalDisk) Probe(dir string) error {
-	f, err := os.OpenFile(filepath.Join(dir, ProbeFile), os.O_WRONLY|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(filepath.Join(dir, DiskProbeFileName), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}

@@ -16,9 +16,9 @@ import (
 // to free space first.
 const DiskFullRetryAfter = 10 * time.Second
 
-// FreeSpace keeps a reserve of free bytes on the file system of the Raft log, so that accepted writes can still be flushed.
+// FreeSpaceGuard keeps a reserve of free bytes on the file system of the Raft log, so that accepted writes can still be flushed.
 // It is safe for concurrent use.
-type FreeSpace struct {
+type FreeSpaceGuard struct {
 	disk    Disk
 	dir     string
 	reserve uint64
@@ -27,24 +27,24 @@ type FreeSpace struct {
 	free       atomic.Uint64 // the last measurement
 }
 
-// NewFreeSpace returns the FreeSpace of the file system that holds dir. It takes the first measurement.
-func NewFreeSpace(disk Disk, dir string, reserve uint64) *FreeSpace {
-	f := &FreeSpace{disk: disk, dir: dir, reserve: reserve}
+// NewFreeSpaceGuard returns the FreeSpace of the file system that holds dir. It takes the first measurement.
+func NewFreeSpaceGuard(disk Disk, dir string, reserve uint64) *FreeSpaceGuard {
+	f := &FreeSpaceGuard{disk: disk, dir: dir, reserve: reserve}
 	f.refresh()
 	return f
 }
 
-// Priority determines how much of the free-space reserve a write may use.
-type Priority int
+// WritePriority determines how much of the free-space reserve a write may use.
+type WritePriority int
 
 const (
-	PriorityOrdinary  Priority = iota // uses none of the reserve
-	PriorityUrgent                    // a key recovery, which has a deadline, or a status change such as a suspension
-	PriorityEssential                 // a seal or another entry that the node creates itself; without seals, all proofs expire
+	PriorityOrdinary  WritePriority = iota // uses none of the reserve
+	PriorityUrgent                         // a key recovery, which has a deadline, or a status change such as a suspension
+	PriorityEssential                      // a seal or another entry that the node creates itself; without seals, all proofs expire
 )
 
 // floor returns the minimum free bytes at which a write of this priority is accepted.
-func (f *FreeSpace) floor(priority Priority) uint64 {
+func (f *FreeSpaceGuard) floor(priority WritePriority) uint64 {
 	switch priority {
 	case PriorityUrgent:
 		return f.reserve / 2
@@ -57,7 +57,7 @@ func (f *FreeSpace) floor(priority Priority) uint64 {
 
 // Check returns an error of kind Unavailable if there is too little free space for a write of this priority. It measures at most
 // once a second. While one call measures, concurrent calls use the previous measurement.
-func (f *FreeSpace) Check(priority Priority) error {
+func (f *FreeSpaceGuard) Check(priority WritePriority) error {
 	now := int64(clock.SinceStart())
 	measuredAt := f.measuredAt.Load()
 	outdated := measuredAt == 0 || now-measuredAt > int64(time.Second)
@@ -65,7 +65,7 @@ func (f *FreeSpace) Check(priority Priority) error {
 		f.refresh()
 	}
 
-	free := f.Free()
+	free := f.LastFreeBytes()
 	if free >= f.floor(priority) {
 		return nil
 	}
@@ -78,12 +78,12 @@ func (f *FreeSpace) Check(priority Priority) error {
 	}
 }
 
-// Free returns the most recently measured free space, in bytes.
-func (f *FreeSpace) Free() uint64 { return f.free.Load() }
+// LastFreeBytes returns the most recently measured free space, in bytes.
+func (f *FreeSpaceGuard) LastFreeBytes() uint64 { return f.free.Load() }
 
-// Measure queries the file system for the bytes that an unprivileged process may still write. If the query fails, it returns
+// MeasureFreeBytes queries the file system for the bytes that an unprivileged process may still write. If the query fails, it returns
 // math.MaxUint64, so that writes are attempted and report their own errors.
-func (f *FreeSpace) Measure() uint64 {
+func (f *FreeSpaceGuard) MeasureFreeBytes() uint64 {
 	free, err := f.disk.Free(f.dir)
 	if err != nil {
 		return math.MaxUint64
@@ -91,4 +91,4 @@ func (f *FreeSpace) Measure() uint64 {
 	return free
 }
 
-func (f *FreeSpace) refresh() { f.free.Store(f.Measure()) }
+func (f *FreeSpaceGuard) refresh() { f.free.Store(f.MeasureFreeBytes()) }

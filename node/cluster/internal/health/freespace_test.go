@@ -6,12 +6,12 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// NewFreeSpace takes the first measurement itself. Otherwise concurrent callers of Check would see a full disk while the first
+// NewFreeSpaceGuard takes the first measurement itself. Otherwise concurrent callers of Check would see a full disk while the first
 // measurement was in progress.
 func TestFreeSpaceIsMeasuredBeforeFirstCheck(t *testing.T) {
 	t.Parallel()
-	f := NewFreeSpace(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte
-	f.measuredAt.Store(int64(clock.SinceStart()))  // as if another caller were measuring
+	f := NewFreeSpaceGuard(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte
+	f.measuredAt.Store(int64(clock.SinceStart()))       // as if another caller were measuring
 	if err := f.Check(PriorityOrdinary); err != nil {
 		t.Errorf("Check during the first measurement: got %v, want nil", err)
 	}

@@ -9,9 +9,9 @@ type Instant struct {
 	Wall      time.Time
 }
 
-// Skew returns the wall clock minus the monotonic clock. It is constant until the wall clock is set or the machine is
+// WallClockOffset returns the wall clock minus the monotonic clock. It is constant until the wall clock is set or the machine is
 // suspended.
-func (i Instant) Skew() time.Duration {
+func (i Instant) WallClockOffset() time.Duration {
 	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
 }
 

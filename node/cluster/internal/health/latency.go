@@ -43,8 +43,8 @@ func (l *Latency) record(took time.Duration) {
 	l.streak += min(took, 6*SlowThreshold)
 }
 
-// SlowFor returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they are fast.
-func (l *Latency) SlowFor() time.Duration {
+// SlowStreakDuration returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they are fast.
+func (l *Latency) SlowStreakDuration() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

@@ -18,7 +18,7 @@ import (
 // node's real writes, and probes the disk with a small write of its own.
 type Storage struct {
 	StallTimeout time.Duration // how long the storage may be slow or stuck before that is a fault
-	Space        *FreeSpace
+	Space        *FreeSpaceGuard
 	Life         *lifecycle.Lifetime
 	Raft         Raft
 	Log          *raftlog.Log
@@ -81,7 +81,7 @@ func (s *Storage) hasUnappliedCommand() bool {
 	if s.Machine.IsApplying() {
 		return true
 	}
-	if commit <= s.Machine.Applied() {
+	if commit <= s.Machine.AppliedIndex() {
 		return false
 	}
 
@@ -95,7 +95,7 @@ func (s *Storage) checkWritable() error {
 	if err := s.LastSnapshotSpaceError(); err != nil {
 		return err
 	}
-	if free := s.Space.Free(); free < s.Space.reserve {
+	if free := s.Space.LastFreeBytes(); free < s.Space.reserve {
 		return fmt.Errorf("this node's disk is nearly full, %d MiB free: expected at least %d MiB", free>>20, s.Space.reserve>>20)
 	}
 	if s.Log.IsDiskFull() {
@@ -138,7 +138,7 @@ func (s *Storage) CheckStalledWrite() error {
 func (s *Storage) slow() bool { return max(s.slowFor(), s.Log.StallDuration()) > SlowThreshold }
 
 func (s *Storage) slowFor() time.Duration {
-	return max(s.probeLatency.SlowFor(), s.appendLatency.SlowFor())
+	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
 }
 
 // DiskExhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first append.
@@ -147,7 +147,7 @@ func (s *Storage) slowFor() time.Duration {
 // enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
 func (s *Storage) DiskExhausted() bool {
 	const minRoom = 1 << 20 // bytes
-	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
+	exhausted := s.Space.LastFreeBytes() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
 	s.wasExhausted.Store(exhausted)
 	return exhausted
 }

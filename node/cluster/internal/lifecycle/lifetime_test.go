@@ -47,7 +47,7 @@ func TestAwaitLeavesNoGoroutineAfterClose(t *testing.T) {
 				// both cases.
 				for range 40 {
 					life.Go(func() {
-						err := life.Await(context.Background(), request(r))
+						err := life.AwaitFuture(context.Background(), request(r))
 						if !errors.Is(err, raft.ErrRaftShutdown) {
 							t.Errorf("got %v, want %v", err, raft.ErrRaftShutdown)
 						}

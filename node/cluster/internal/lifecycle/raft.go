@@ -26,8 +26,8 @@ type Raft struct {
 // NewRaft returns a handle without an instance.
 func NewRaft() *Raft { return &Raft{started: make(chan struct{})} }
 
-// Set stores the running instance and closes the Started channel. It must be called only once.
-func (r *Raft) Set(instance *raft.Raft) {
+// SetInstance stores the running instance and closes the Started channel. It must be called only once.
+func (r *Raft) SetInstance(instance *raft.Raft) {
 	r.Raft = instance
 	close(r.started)
 }
@@ -59,9 +59,9 @@ func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	return r.ReloadConfig(config)
 }
 
-// IsEntryNeverAppended reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
+// IsDefinitelyNotAppended reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
 // After any other error, the outcome is unknown.
-func IsEntryNeverAppended(err error) bool {
+func IsDefinitelyNotAppended(err error) bool {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout),
 		errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrAbortedByRestore):

@@ -20,7 +20,7 @@ type CheckRequest struct {
 
 // Check makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
 func (c *StateComparer) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
-	release, err := c.Life.AcquireState()
+	release, err := c.Life.KeepStateStoreOpen()
 	if err != nil {
 		return wire.CheckReport{}, err
 	}
@@ -40,7 +40,7 @@ func (c *StateComparer) Check(ctx context.Context, full bool) (wire.CheckReport,
 func (c *StateComparer) sendCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	leader := c.Raft.LeaderName()
 	if c.Leader.Leading() != nil || c.Others.Alone() || leader == c.Name {
-		return c.HandleCheck(ctx, request)
+		return c.HandleCheckRequest(ctx, request)
 	}
 	if leader == "" {
 		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
@@ -54,9 +54,9 @@ func (c *StateComparer) sendCheck(ctx context.Context, request CheckRequest) (wi
 	return result, err
 }
 
-// HandleCheck runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
+// HandleCheckRequest runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
 // members' hashes at that entry's index.
-func (c *StateComparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+func (c *StateComparer) HandleCheckRequest(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
 		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
 	}

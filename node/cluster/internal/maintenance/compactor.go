@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// LogLimitFactorDuringSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower. After the
+// RaftLogSizeFactorWhileSendingSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower. After the
 // snapshot, the follower needs the entries that follow it. If they were truncated meanwhile, the follower would need another
 // snapshot.
-const LogLimitFactorDuringSnapshot = 8
+const RaftLogSizeFactorWhileSendingSnapshot = 8
 
 // maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
 // (freelist.go).
@@ -53,12 +53,12 @@ type Compactor struct {
 // trimIfDue truncates the Raft log if it exceeds its size limit. It trims a little extra, so that the next trim is not due at
 // once.
 func (c *Compactor) trimIfDue() {
-	size := c.Log.Bytes()
+	size := c.Log.SizeBytes()
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().MustKeepRaftLog() || c.Retention.RetainIndex() != 0
-	if sendingSnapshot && size <= LogLimitFactorDuringSnapshot*c.MaxLogBytes {
+	sendingSnapshot := c.Machine.Snapshots().IsRaftLogNeeded() || c.Retention.LowestIndexNeededInCluster() != 0
+	if sendingSnapshot && size <= RaftLogSizeFactorWhileSendingSnapshot*c.MaxLogBytes {
 		return
 	}
 
@@ -69,8 +69,8 @@ func (c *Compactor) trimIfDue() {
 	defer c.CompactionLock.Release(1)
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
-	keep := c.Log.CountNewestEntriesWithin(target) // how many of the last entries fit into the target size
-	_ = c.trim(keep)                               // after an error, the next call tries again
+	keep := c.Log.CountNewestEntriesThatFit(target) // how many of the last entries fit into the target size
+	_ = c.trim(keep)                                // after an error, the next call tries again
 }
 
 // trim deletes the oldest entries of the Raft log, and keeps the given number. The deleted entries are usually already durable in
@@ -103,7 +103,7 @@ func (c *Compactor) Truncate(keep uint64) error {
 	}
 
 	future := c.Raft.Snapshot()
-	return c.Life.Await(context.Background(), future)
+	return c.Life.AwaitFuture(context.Background(), future)
 }
 
 // truncateThrough deletes exactly the entries up to and including index. It first flushes the state if those entries are not yet
@@ -157,7 +157,7 @@ func (c *Compactor) Run() {
 		if time.Since(lastFailure) < shrinkRetryDelay {
 			return
 		}
-		if err := c.Shrink(); err != nil {
+		if err := c.ShrinkRaftLogFile(); err != nil {
 			lastFailure = time.Now()
 			what := fmt.Sprintf("the file of the Raft log stays large, which slows writes: %v", err)
 			c.Event(event.CompactionFailed, what, "error", err)
@@ -165,13 +165,13 @@ func (c *Compactor) Run() {
 	})
 }
 
-// Shrink rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far over its
+// ShrinkRaftLogFile rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far over its
 // limit. It does nothing if the copy would leave less than MinFree on the disk.
-func (c *Compactor) Shrink() error {
-	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.Bytes()) {
+func (c *Compactor) ShrinkRaftLogFile() error {
+	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.SizeBytes()) {
 		return nil
 	}
-	if c.MeasureFree() <= c.MinFree+uint64(c.Log.Bytes()) {
+	if c.MeasureFree() <= c.MinFree+uint64(c.Log.SizeBytes()) {
 		return nil
 	}
 

@@ -133,7 +133,7 @@ func (c *StateComparer) HandleStateMismatch(from string, request StateMismatchRe
 	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
 		return
 	}
-	c.Quarantine.Fail(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s",
+	c.Quarantine.StopAndBlockRestart(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s",
 		c.Name, request.Index, state.RootMismatchAdvice+". To empty it, run dcann cluster reset --config FILE"))
 }
 

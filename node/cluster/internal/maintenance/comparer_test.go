@@ -9,7 +9,7 @@ import (
 )
 
 // States are compared with the hash that a majority of the voters has, or with the leader's if there is no majority.
-func TestReferenceHashPrefersMajorityOverLeader(t *testing.T) {
+func TestStateComparisonUsesMajorityHash(t *testing.T) {
 	t.Parallel()
 	members := []raft.Server{{ID: "n1"}, {ID: "leader"}, {ID: "n3"}, {ID: "replica", Suffrage: raft.Nonvoter}}
 

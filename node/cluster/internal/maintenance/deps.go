@@ -30,9 +30,9 @@ type WatchdogRaft interface {
 	VerifyLeader() raft.Future
 }
 
-// ScrubRecord durably stores the erasure scrub's progress: the Raft index of the last erasure whose data has been removed from
+// ScrubProgressStore durably stores the erasure scrub's progress: the Raft index of the last erasure whose data has been removed from
 // this node's files. startup.Data implements it.
-type ScrubRecord interface {
+type ScrubProgressStore interface {
 	ScrubbedIndex() uint64
 	SetScrubbedIndex(index uint64) error
 }

@@ -4,7 +4,7 @@ import "testing"
 
 // Bolt writes its freelist with each append. A rewrite of the file is due once these writes have cost as much as the rewrite
 // would. The steps share one freelistCost, so their order matters.
-func TestLogIsRewrittenWhenFreelistGetsTooCostly(t *testing.T) {
+func TestFreelistOverheadTriggersRaftLogRewrite(t *testing.T) {
 	const logBytes = 100 << 20
 	var cost freelistCost
 

@@ -49,7 +49,7 @@ func (c *StateComparer) fetchHash(ctx context.Context, name string, request Hash
 	var reply HashReply
 	var err error
 	if name == c.Name {
-		reply, err = c.Hasher.HandleHash(ctx, request)
+		reply, err = c.Hasher.HandleHashRequest(ctx, request)
 	} else {
 		err = c.Others.Call(ctx, name, peerrpc.MethodStateHash, request, &reply)
 	}
@@ -72,8 +72,8 @@ type StateHasher struct {
 	ScanLock *semaphore.Weighted
 }
 
-// HandleHash waits until this node has applied the requested index, and returns the hash of its state at that index.
-func (h *StateHasher) HandleHash(ctx context.Context, request HashRequest) (HashReply, error) {
+// HandleHashRequest waits until this node has applied the requested index, and returns the hash of its state at that index.
+func (h *StateHasher) HandleHashRequest(ctx context.Context, request HashRequest) (HashReply, error) {
 	waitCtx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
 	if err := h.WaitIndex(waitCtx, request.Index); err != nil {
@@ -82,7 +82,7 @@ func (h *StateHasher) HandleHash(ctx context.Context, request HashRequest) (Hash
 
 	hash, known := h.hashAt(request.Index)
 	if !known {
-		return HashReply{}, peerrpc.Unavailable("node %s no longer knows the hash of its state at index %d: try again",
+		return HashReply{}, peerrpc.Unavailablef("node %s no longer knows the hash of its state at index %d: try again",
 			h.Name, request.Index)
 	}
 	reply := HashReply{Hash: hash}
@@ -113,7 +113,7 @@ func (h *StateHasher) hashAt(index uint64) (hash string, known bool) {
 // any member can request it, so only one runs at a time.
 func (h *StateHasher) verifyState(ctx context.Context) error {
 	if h.ScanLock.Acquire(ctx, 1) != nil {
-		return peerrpc.Unavailable("timed out waiting for another check to finish reading the state of node %s: try again", h.Name)
+		return peerrpc.Unavailablef("timed out waiting for another check to finish reading the state of node %s: try again", h.Name)
 	}
 	defer h.ScanLock.Release(1)
 	return h.StateDir.VerifyStateOnDisk(ctx, h.State)

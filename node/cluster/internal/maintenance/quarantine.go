@@ -19,21 +19,21 @@ type Quarantine struct {
 	WriteMarkerFile func(reason error) error // writes the file that blocks a restart on this state
 }
 
-// Fail stops the node with the given error, and writes a marker file that keeps it from starting on this state again.
-func (q *Quarantine) Fail(reason error) {
+// StopAndBlockRestart stops the node with the given error, and writes a marker file that keeps it from starting on this state again.
+func (q *Quarantine) StopAndBlockRestart(reason error) {
 	markErr := q.WriteMarkerFile(reason)
 	q.Life.Fail(errors.Join(reason, markErr))
 }
 
-// FailIfDamaged calls Fail if the state store has found a damaged file, and reports whether it did.
+// StopIfStateIsDamaged calls Fail if the state store has found a damaged file, and reports whether it did.
 //
 // A sole voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests that
 // need the damaged file, and serves all others.
-func (q *Quarantine) FailIfDamaged() bool {
+func (q *Quarantine) StopIfStateIsDamaged() bool {
 	damage := q.State.CorruptionError()
 	if damage == nil || startup.IsSoleVoter(q.Raft.Members(), q.Name) {
 		return false
 	}
-	q.Fail(fmt.Errorf("%w: %s", damage, boltlog.ResetAdvice))
+	q.StopAndBlockRestart(fmt.Errorf("%w: %s", damage, boltlog.ResetAdvice))
 	return true
 }

@@ -9,7 +9,7 @@ import (
 // receiver needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
 //
 // Only the sender knows of a transfer, and leadership may change before the transfer ends. So each node reports its
-// LocalRetainIndex to the leader, and the leader's replies pass the lowest index on to all nodes (RecordPeerIndex). An index of 0
+// LowestIndexNeededLocally to the leader, and the leader's replies pass the lowest index on to all nodes (RecordPeerIndex). An index of 0
 // means that no entries are needed. RaftLogRetention is safe for concurrent use.
 type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
@@ -84,8 +84,8 @@ func (r *RaftLogRetention) update() {
 	r.lastApplied = r.Applied()
 }
 
-// LocalRetainIndex returns the lowest Raft index that a receiver of this node's snapshots still needs, or 0 if there is none.
-func (r *RaftLogRetention) LocalRetainIndex() (index uint64) {
+// LowestIndexNeededLocally returns the lowest Raft index that a receiver of this node's snapshots still needs, or 0 if there is none.
+func (r *RaftLogRetention) LowestIndexNeededLocally() (index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -106,9 +106,9 @@ func (r *RaftLogRetention) RecordPeerIndex(from string, index uint64) {
 	r.peerIndexes[from] = peerIndex{index, time.Now()}
 }
 
-// RetainIndex returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there is none.
-func (r *RaftLogRetention) RetainIndex() uint64 {
-	index := r.LocalRetainIndex()
+// LowestIndexNeededInCluster returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there is none.
+func (r *RaftLogRetention) LowestIndexNeededInCluster() uint64 {
+	index := r.LowestIndexNeededLocally()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -26,7 +26,7 @@ type PeriodicTasks struct {
 	Log            *raftlog.Log
 	StateDir       *fsm.Dir // nil if this node cannot install snapshots
 	Machine        *fsm.Machine
-	Clock          *clock.Watch
+	Clock          *clock.Monitor
 	Compactor      *Compactor
 	Quarantine     *Quarantine
 	DurableIndex   func() (uint64, error) // returns the state's durable index
@@ -48,7 +48,7 @@ func (r *PeriodicTasks) Run() {
 			return
 		}
 
-		r.Quarantine.FailIfDamaged()
+		r.Quarantine.StopIfStateIsDamaged()
 		if err := r.checkFilesExist(); err != nil {
 			r.Life.Fail(err)
 		}

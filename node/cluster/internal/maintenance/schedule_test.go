@@ -32,7 +32,7 @@ func TestLargerStateIsScrubbedLessOften(t *testing.T) {
 
 // A stored time more than a minute in the future counts as very old, so that a wrong clock cannot postpone work. A time
 // only slightly in the future counts as now.
-func TestFarFutureTimestampIsTreatedAsOverdue(t *testing.T) {
+func TestFutureTimestampCannotPostponeMaintenance(t *testing.T) {
 	now := time.Now()
 	if age := ageAt(now, now.Add(time.Hour)); age < 365*24*time.Hour {
 		t.Errorf("a time from a wrong clock has the age %v, want more than any period", age)

@@ -36,7 +36,7 @@ type Scrubber struct {
 	StateDir  *fsm.Dir // nil if this node makes no snapshots
 	Compactor *Compactor
 	Retention *RaftLogRetention
-	Scrubs    ScrubRecord
+	Scrubs    ScrubProgressStore
 	Leader    Leader
 
 	// ProgressLock serialises calls of recordProgress.
@@ -51,8 +51,8 @@ type Scrubber struct {
 	oldestSeen time.Time // when OldestErasureAge first saw that erasure; zero if none is pending
 }
 
-// RunTableScrub periodically scrubs the state's tables, until the node closes.
-func (s *Scrubber) RunTableScrub() {
+// ScrubTablesPeriodically periodically scrubs the state's tables, until the node closes.
+func (s *Scrubber) ScrubTablesPeriodically() {
 	s.repeat(&s.tablesFault, func(ctx context.Context) error {
 		if err := s.scrubDueTables(ctx); err != nil {
 			return err
@@ -61,9 +61,9 @@ func (s *Scrubber) RunTableScrub() {
 	})
 }
 
-// RunLogScrub periodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
-// RunTableScrub, so that a slow table compaction does not delay it.
-func (s *Scrubber) RunLogScrub() {
+// ScrubRaftLogPeriodically periodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
+// ScrubTablesPeriodically, so that a slow table compaction does not delay it.
+func (s *Scrubber) ScrubRaftLogPeriodically() {
 	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
 	s.repeat(&s.logFault, func(ctx context.Context) error {
 		snapshotErr := s.expireSnapshots()
@@ -99,7 +99,7 @@ func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) 
 // ScrubNow removes all data erased so far, at full speed and without keeping Raft entries for followers. It does not remove
 // snapshots. If a snapshot still holds erased data, ScrubNow returns an error that names it.
 func (s *Scrubber) ScrubNow(ctx context.Context) error {
-	release, err := s.Life.AcquireState()
+	release, err := s.Life.KeepStateStoreOpen()
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return peerrpc.Unavailable("erased data has left the Raft log and the tables, but is still in these snapshots: %s: "+
+	return peerrpc.Unavailablef("erased data has left the Raft log and the tables, but is still in these snapshots: %s: "+
 		"wait until they are released, or stop what reads them", strings.Join(names, ", "))
 }
 
@@ -187,7 +187,7 @@ func (s *Scrubber) recordProgress(ctx context.Context) error {
 // is corrupt, and the result is 0.
 func (s *Scrubber) recorded() uint64 {
 	index := s.Scrubs.ScrubbedIndex()
-	if index > s.State.ErasureIndex() {
+	if index > s.State.LastErasureIndex() {
 		return 0
 	}
 	return index
@@ -196,7 +196,7 @@ func (s *Scrubber) recorded() uint64 {
 // isClean reports whether no erasure is pending. It also checks the state's erasure queue, because an installed snapshot brings
 // in another node's tables, which may not be clean.
 func (s *Scrubber) isClean() bool {
-	return s.recorded() == s.State.ErasureIndex() && !s.isQueued(math.MaxUint64)
+	return s.recorded() == s.State.LastErasureIndex() && !s.isQueued(math.MaxUint64)
 }
 
 // isQueued reports whether an erasure at or before index is still in the state's queue. It returns true if the lookup fails.

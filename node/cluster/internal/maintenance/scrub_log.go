@@ -50,7 +50,7 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 // leader, followers keep the newer entries, because any voter may become the leader.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
-	if s.State.ErasureIndex() <= s.logCleanIndex() {
+	if s.State.LastErasureIndex() <= s.logCleanIndex() {
 		return nil
 	}
 	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, which relies on its leader to do this
@@ -83,7 +83,7 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 	}
 	last = min(last, applied)
 
-	needed := s.Retention.RetainIndex()
+	needed := s.Retention.LowestIndexNeededInCluster()
 	if s.Leader.Leading() == nil && !s.Retention.hasRecentPeerIndex() {
 		needed = first // keep everything: after a start or without a leader, an unknown transfer may be running
 	}
@@ -138,7 +138,7 @@ func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 // Applying the tick can trigger another erasure that has become due, hence the loop.
 func (s *Scrubber) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
 	for {
-		erasure := s.State.ErasureIndex()
+		erasure := s.State.LastErasureIndex()
 		if s.Compactor.Raft.LastIndex() > erasure {
 			return erasure, nil
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// ProgressInterval is how often CheckAlive checks whether the state machine has made progress.
-const ProgressInterval = 100 * time.Millisecond
+// ProgressCheckInterval is how often CheckAlive checks whether the state machine has made progress.
+const ProgressCheckInterval = 100 * time.Millisecond
 
 // Watchdog detects a hung disk or a stuck Raft loop on this node. It is safe for concurrent use.
 type Watchdog struct {
@@ -38,7 +38,7 @@ func (w *Watchdog) Run() {
 		stalled := w.Log.StallDuration()
 		hangs := detector.hangs(time.Now(), stalled)
 		if hangs && !startup.IsSoleVoter(w.Raft.Members(), w.Name) {
-			w.Life.Fail(peerrpc.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
+			w.Life.Fail(peerrpc.Unavailablef("a write to the Raft log has taken %s so far: expected less than %s",
 				stalled.Round(time.Millisecond), w.StallTimeout))
 		}
 	})
@@ -76,11 +76,11 @@ func (w *Watchdog) CheckAlive(ctx context.Context) error {
 	responded := make(chan struct{})
 	go func() {
 		defer close(responded)
-		_ = w.Life.Await(ctx, w.Raft.VerifyLeader()) // any result, even an error, shows that the loop runs
+		_ = w.Life.AwaitFuture(ctx, w.Raft.VerifyLeader()) // any result, even an error, shows that the loop runs
 		w.touchDisk()
 	}()
 
-	ticker := time.Tick(ProgressInterval)
+	ticker := time.Tick(ProgressCheckInterval)
 
 	initial := w.Machine.Progress()
 	pending := responded // set to nil once Raft and the disk have responded
@@ -101,7 +101,7 @@ func (w *Watchdog) CheckAlive(ctx context.Context) error {
 
 // touchDisk blocks until a probe write to the disk has succeeded or failed.
 func (w *Watchdog) touchDisk() {
-	release, err := w.Life.AcquireState()
+	release, err := w.Life.KeepStateStoreOpen()
 	if err != nil {
 		return
 	}

@@ -88,7 +88,7 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 
 	// The latest configuration has the member as a nonvoter already, but that configuration may not be committed yet.
 	if !c.Data.IsNonvoter(name) {
-		return peerrpc.Unavailable("node %s cannot rejoin yet: a majority must first confirm that it has no vote", name)
+		return peerrpc.Unavailablef("node %s cannot rejoin yet: a majority must first confirm that it has no vote", name)
 	}
 	return nil
 }

@@ -185,7 +185,7 @@ func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 		defer d.removing.Store(false)
 
 		removal := d.node.Raft.RemoveServer(server.ID, anyConfigIndex, d.node.ProposeTimeout)
-		if d.node.Life.Await(context.Background(), removal) != nil {
+		if d.node.Life.AwaitFuture(context.Background(), removal) != nil {
 			return
 		}
 		what := fmt.Sprintf("node %s was unreachable for more than %s: it is removed from the cluster", server.Name, d.node.RemoveDeadAfter)

@@ -52,7 +52,7 @@ type slowRemovals struct {
 func (r slowRemovals) RemoveServer(raft.ServerID, uint64, time.Duration) raft.IndexFuture { return r }
 func (r slowRemovals) Error() error                                                       { return <-r.outcomes }
 
-func TestDeadMemberIsReportedOnlyAfterItsRemoval(t *testing.T) {
+func TestDeadMemberRemovalIsLoggedOnlyOnSuccess(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		removals := slowRemovals{outcomes: make(chan error)}

@@ -38,7 +38,7 @@ const (
 // stops responding, or has a persistent problem that prevents its promotion.
 func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) error {
 	// The watcher cancels ctx if the member answers no ping for JoinSilenceTimeout.
-	ctx, watcher := stall.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
+	ctx, watcher := stall.WatchWithPings(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
 		if name == c.Name {
 			return nil
 		}
@@ -69,7 +69,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 
 		lastBlocker = status.Lacks
 		if replica && lastBlocker.Reason != "" {
-			return peerrpc.Unavailable("node %s is a member, and cannot catch up: %s", name, lastBlocker.Reason)
+			return peerrpc.Unavailablef("node %s is a member, and cannot catch up: %s", name, lastBlocker.Reason)
 		}
 		if lastBlocker.Reason == "" {
 			lastUnblocked = time.Now()
@@ -89,13 +89,13 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	if votes {
 		role = "a member that votes"
 	}
-	if cause := context.Cause(ctx); stall.Is(cause) {
-		return peerrpc.Unavailable("node %s is %s, and has been %v: start it, and type this command again", name, role, cause)
+	if cause := context.Cause(ctx); stall.IsStallError(cause) {
+		return peerrpc.Unavailablef("node %s is %s, and has been %v: start it, and type this command again", name, role, cause)
 	}
 	if lastBlocker.Reason != "" {
 		return blockedError(registry.Unavailable, name, lastBlocker)
 	}
-	return peerrpc.Unavailable("node %s is %s, and has not caught up yet. It continues by itself: "+
+	return peerrpc.Unavailablef("node %s is %s, and has not caught up yet. It continues by itself: "+
 		"see dcann cluster status --config FILE", name, role)
 }
 

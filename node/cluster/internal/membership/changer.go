@@ -64,7 +64,7 @@ type Changer struct {
 	Data     StoredMembers
 	Others   Caller
 	Reports  *report.Table
-	Self     *OwnStatus
+	Self     *OwnMembership
 	Prober   *JoinProber
 	Leader   Leader
 	Reads    ReadBarrier
@@ -159,7 +159,7 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 // lock acquires c.Changing. It fails if ctx ends first.
 func (c *Changer) lock(ctx context.Context) error {
 	if c.Changing.Acquire(ctx, 1) != nil {
-		return peerrpc.Unavailable("another membership change is under way, or this one has timed out: " +
+		return peerrpc.Unavailablef("another membership change is under way, or this one has timed out: " +
 			"nothing was changed, try again")
 	}
 	return nil
@@ -239,13 +239,13 @@ func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) erro
 	ctx, cancel := context.WithTimeout(ctx, c.ProposeTimeout)
 	defer cancel()
 
-	err := c.Life.Await(ctx, future)
+	err := c.Life.AwaitFuture(ctx, future)
 	switch {
 	case err == nil:
 		return nil
-	case lifecycle.IsEntryNeverAppended(err):
+	case lifecycle.IsDefinitelyNotAppended(err):
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
-	return cause.OutcomeUnknown.Attach(peerrpc.Unavailable("the change of the members was not confirmed: %v; "+
+	return cause.OutcomeUnknown.Attach(peerrpc.Unavailablef("the change of the members was not confirmed: %v; "+
 		"see dcann cluster status --config FILE, and try again", err))
 }

@@ -39,7 +39,7 @@ type Discovery struct {
 	CaughtUp func() bool          // reports whether this node has applied the leader's recent commits
 	Others   KnownNodes
 	Reports  *report.Table
-	Self     *OwnStatus
+	Self     *OwnMembership
 	Hello    startup.HelloFunc
 }
 
@@ -91,17 +91,17 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 	// If a majority says that this node was removed, record the removal. Otherwise, clear it if any voter lists this node as a
 	// member. In all other cases, such as when no voter responds, change nothing.
 	if sayRemoved >= len(voters)/2+1 {
-		d.Self.RecordRemoval(true)
+		d.Self.SetRemovalReported(true)
 	} else if sayMember > 0 {
-		d.Self.RecordRemoval(false)
+		d.Self.SetRemovalReported(false)
 	}
 }
 
-// Announce keeps sending hellos to the nodes that this node has no contact with. It returns when the node closes.
+// GreetUncontactedNodes keeps sending hellos to the nodes that this node has no contact with. It returns when the node closes.
 //
 // A founding member that has lost its data could bootstrap a second cluster. The hello tells that member that a cluster exists
 // already.
-func (d *Discovery) Announce() {
+func (d *Discovery) GreetUncontactedNodes() {
 	var hellos sync.WaitGroup
 	defer hellos.Wait()
 

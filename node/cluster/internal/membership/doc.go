@@ -4,7 +4,7 @@
 // the members that have caught up, if VoterEligibility allows it, and removes dead voters.
 //
 // The other types protect this node's own membership. StartupCheck detects rolled-back data, DuplicateDetector detects a second
-// process with the node's name, and OwnStatus tracks whether the node was removed. Discovery keeps the node in contact with nodes
+// process with the node's name, and OwnMembership tracks whether the node was removed. Discovery keeps the node in contact with nodes
 // that Raft does not reach.
 //
 // Start reading at Changer; the rules are in node/cluster/DESIGN.md, "Membership".

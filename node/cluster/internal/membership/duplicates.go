@@ -65,7 +65,7 @@ func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
 // findOriginal finds out which process listens at the node's address. If that process is not caller, it records caller as a
 // duplicate.
 func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
-	answer := d.Hello(d.Life.Context(), peerrpc.Peer{Name: name})
+	answer := d.SendHello(d.Life.Context(), peerrpc.Peer{Name: name})
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -90,9 +90,9 @@ func (d *DuplicateDetector) FailIfDuplicate(err error) {
 	}
 }
 
-// Hello sends a hello to another node, and fails this node if the reply says that this process is a duplicate. It has the type
+// SendHello sends a hello to another node, and fails this node if the reply says that this process is a duplicate. It has the type
 // startup.HelloFunc.
-func (d *DuplicateDetector) Hello(ctx context.Context, peer peerrpc.Peer) startup.PollResult {
+func (d *DuplicateDetector) SendHello(ctx context.Context, peer peerrpc.Peer) startup.PollResult {
 	hasRun, err := d.HasRun()
 	if err != nil {
 		return startup.PollResult{Peer: peer, Err: err}

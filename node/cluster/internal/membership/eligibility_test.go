@@ -33,7 +33,7 @@ func TestIsPromotable(t *testing.T) {
 }
 
 // A member's promotion is blocked if it lacks a setting that the leader has, or has a fault that the leader does not.
-func TestMissingSettingOrFaultPreventsPromotion(t *testing.T) {
+func TestPromotionBlockers(t *testing.T) {
 	t.Parallel()
 	var plain report.Report
 	witnessed := report.Report{Settings: []string{"witnesses"}}

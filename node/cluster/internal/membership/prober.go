@@ -36,9 +36,9 @@ func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {
 	answer := p.Hello(ctx, peerrpc.Peer{Name: name})
 	switch {
 	case answer.Err != nil:
-		return peerrpc.Unavailable("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
+		return peerrpc.Unavailablef("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
 	case !answer.Hello.HasRun:
-		return peerrpc.Unavailable("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
+		return peerrpc.Unavailablef("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
 	}
 	return nil
 }
@@ -46,7 +46,7 @@ func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {
 // Probe checks, before the configuration is changed, that the node responds at the requested address and can be a member. A wrong
 // address would make the node unreachable.
 func (p *JoinProber) Probe(ctx context.Context, request Request) error {
-	prober, ok := p.Links.(peerrpc.AddressCaller)
+	prober, ok := p.Links.(peerrpc.AddressProber)
 	if !ok {
 		return nil // this network cannot call a node at an arbitrary address
 	}
@@ -55,7 +55,7 @@ func (p *JoinProber) Probe(ctx context.Context, request Request) error {
 	hello, err := helloWithRetry(ctx, prober, name, request.Address)
 	switch {
 	case err != nil:
-		return peerrpc.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
+		return peerrpc.Unavailablef("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
 			name, request.Address, err)
 	case hello.HasRun && p.isFormerMember(name):
 		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
@@ -84,7 +84,7 @@ func (p *JoinProber) isFormerMember(name string) bool {
 }
 
 // helloWithRetry sends a hello to a node at an address. It retries for up to probeTimeout, since the node may be starting.
-func helloWithRetry(ctx context.Context, prober peerrpc.AddressCaller, name, address string) (startup.HelloReply, error) {
+func helloWithRetry(ctx context.Context, prober peerrpc.AddressProber, name, address string) (startup.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 

@@ -14,9 +14,9 @@ import (
 // awayAfter selects the event that logs this node's removal. After this long without a leader, it is event.NodeRemovedWhileAway.
 const awayAfter = 30 * time.Second
 
-// OwnStatus caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
+// OwnMembership caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
 // them is cheap enough for every request. It is safe for concurrent use.
-type OwnStatus struct {
+type OwnMembership struct {
 	Name              string // this node's name
 	Raft              Raft
 	RemovedByOwnState func() bool      // reports whether the committed configuration excludes this node
@@ -29,18 +29,18 @@ type OwnStatus struct {
 }
 
 // IsSoleVoter reports whether this node is the only voter, and has led since it started.
-func (s *OwnStatus) IsSoleVoter() bool { return s.soleVoter.Load() }
+func (s *OwnMembership) IsSoleVoter() bool { return s.soleVoter.Load() }
 
-func (s *OwnStatus) UpdateSoleVoter(hasLed bool) {
+func (s *OwnMembership) RefreshIsSoleVoter(hasLed bool) {
 	s.soleVoter.Store(hasLed && startup.IsSoleVoter(s.Raft.Members(), s.Name))
 }
 
 // IsRemoved reports whether this node is no longer a member.
-func (s *OwnStatus) IsRemoved() bool { return s.removed.Load() }
+func (s *OwnMembership) IsRemoved() bool { return s.removed.Load() }
 
-// UpdateRemoved recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
+// RefreshIsRemoved recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
 // own committed configuration excludes it.
-func (s *OwnStatus) UpdateRemoved() {
+func (s *OwnMembership) RefreshIsRemoved() {
 	if s.reportedRemoved.Load() {
 		s.removed.Store(true)
 		return
@@ -48,8 +48,8 @@ func (s *OwnStatus) UpdateRemoved() {
 	s.removed.Store(s.Raft.LeaderName() == "" && s.RemovedByOwnState())
 }
 
-// RecordRemoval records whether other nodes report that this node was removed. It logs a removal once.
-func (s *OwnStatus) RecordRemoval(removed bool) {
+// SetRemovalReported records whether other nodes report that this node was removed. It logs a removal once.
+func (s *OwnMembership) SetRemovalReported(removed bool) {
 	wasRemoved := s.reportedRemoved.Swap(removed)
 	if !removed || wasRemoved {
 		return
@@ -64,7 +64,7 @@ func (s *OwnStatus) RecordRemoval(removed bool) {
 }
 
 // RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.
-func (s *OwnStatus) RemovedError() error {
+func (s *OwnMembership) RemovedError() error {
 	return &registry.Error{
 		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: peerrpc.RetryAfter, Cause: event.ErrNodeRemoved,
 	}

@@ -61,6 +61,6 @@ func checkUnlogged(clusterVersion uint32, name string, unlogged uint64) error {
 	if clusterVersion < state.VersionWithLog || unlogged <= maxUnlogged {
 		return nil
 	}
-	return peerrpc.Unavailable("node %s is still adding earlier changes to its log, with %d entries to go: "+
+	return peerrpc.Unavailablef("node %s is still adding earlier changes to its log, with %d entries to go: "+
 		"the cluster version can be raised when it has caught up, so try again later", name, unlogged)
 }

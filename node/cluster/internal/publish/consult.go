@@ -24,7 +24,7 @@ const errUnconfirmed publicError = "the leader is waiting for a quorum of witnes
 
 // consult returns nil if the checkpoint may be signed: a quorum of witnesses was queried in this term, and none disputes the log.
 // key is the public key with which this node would sign.
-func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
+func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
 	if err := c.checkWitnessesKnown(key); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		return err
 	}
 	if consultErr != nil {
-		return errtext.AddPrivateDetails(errUnconfirmed, errtext.ForOperator(consultErr))
+		return errtext.AddPrivateDetails(errUnconfirmed, errtext.TextForOperator(consultErr))
 	}
 
 	c.consulted = true
@@ -77,8 +77,8 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 // checkWitnessesKnown refuses to sign the first checkpoint of a log until the root zone is loaded. The root zone is the signed
 // list of all registries and their witnesses. A log without a checkpoint may be new, but it may also belong to a node that has
 // lost its disk, and only the witnesses can tell which.
-func (c *Cosigner) checkWitnessesKnown(key string) error {
-	if c.Zone == nil || c.State.Log().Published() != nil {
+func (c *CosignatureCollector) checkWitnessesKnown(key string) error {
+	if c.Zone == nil || c.State.Log().CurrentPublication() != nil {
 		return nil
 	}
 	if zone, _ := c.Zone(key); zone == (registry.ZoneVersion{}) {
@@ -90,7 +90,7 @@ func (c *Cosigner) checkWitnessesKnown(key string) error {
 
 // updateClient replaces the witness client if the term or the set of witnesses has changed. The consultation then starts over,
 // and replies to earlier requests are dropped.
-func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
+func (c *CosignatureCollector) updateClient(term *lifecycle.LeaderTerm) {
 	if c.Witnesses == nil {
 		return
 	}
@@ -112,7 +112,7 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 		c.client = logsigner.NewWitnesses(trust, transport, nil)
 		c.client.Event = c.Event
 		c.client.CopyStateFrom(previous)
-		if last := c.State.Log().Published(); last != nil {
+		if last := c.State.Log().CurrentPublication(); last != nil {
 			c.client.InitFromCheckpoint(last.Checkpoint)
 		}
 	}
@@ -128,7 +128,7 @@ func sameTrust(a, b *proof.Trust) bool {
 
 // prepareConsultation fills in the parts of the consultation that stay the same at each attempt. The argument is the first
 // checkpoint that this leader wants to sign. The log only grows, so no earlier leader can have signed a larger checkpoint.
-func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
+func (c *CosignatureCollector) prepareConsultation(first proof.Checkpoint, key string) error {
 	log := c.State.Log()
 	c.consultation = logsigner.LogConfirmationRequest{
 		MaxSignedSize: first.Size,
@@ -137,7 +137,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 		EndsInSeal:    func(size int64) bool { return mayEndInSeal(log, size) },
 	}
 
-	last := log.Published()
+	last := log.CurrentPublication()
 	if last == nil {
 		what := "a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key
 		c.Event(event.NewLog, what, "key", key)
@@ -153,7 +153,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 	// checkpoint is signed with that key, sign one of size 0, which cannot contradict any log.
 	var err error
 	if last.Key != key {
-		c.consultation.Empty, err = c.LogSigner.SignEmpty(first.Origin)
+		c.consultation.Empty, err = c.LogSigner.SignEmptyCheckpoint(first.Origin)
 	}
 	return err
 }

@@ -32,20 +32,20 @@ const (
 	abortCheckInterval = 50 * time.Millisecond
 )
 
-// WitnessFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
-type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
+// WitnessConfigFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
+type WitnessConfigFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 
-// Cosigner gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol; Cosigner decides
+// CosignatureCollector gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol; Cosigner decides
 // when to ask, and how long to wait.
 //
 // Only the Sealer's goroutine uses a Cosigner. The exceptions are UnwitnessedCheckpointCount and Failure, which any goroutine may call.
-type Cosigner struct {
+type CosignatureCollector struct {
 	Name          string // this node's name
 	LogSigner     *logsigner.Signer
-	Witnesses     WitnessFunc   // nil if none are configured
-	Zone          ZoneFunc      // nil if the node follows no root zone (the signed list of all registries)
-	QuorumTimeout time.Duration // after this wait, a checkpoint is published without a quorum of cosignatures
-	MaxUnsealed   uint64        // a checkpoint is abandoned once this many newer entries wait for the next seal
+	Witnesses     WitnessConfigFunc // nil if none are configured
+	Zone          ZoneVersionFunc   // nil if the node follows no root zone (the signed list of all registries)
+	QuorumTimeout time.Duration     // after this wait, a checkpoint is published without a quorum of cosignatures
+	MaxUnsealed   uint64            // a checkpoint is abandoned once this many newer entries wait for the next seal
 	Event         event.Reporter
 
 	Life             *lifecycle.Lifetime
@@ -72,7 +72,7 @@ type Cosigner struct {
 }
 
 // Failure returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.
-func (c *Cosigner) Failure(witness string) error {
+func (c *CosignatureCollector) Failure(witness string) error {
 	client := c.lastClient.Load()
 	if client == nil || c.Leader.Leading() == nil {
 		return nil
@@ -81,10 +81,10 @@ func (c *Cosigner) Failure(witness string) error {
 }
 
 // UnwitnessedCheckpointCount returns how many checkpoints were published without a quorum of cosignatures.
-func (c *Cosigner) UnwitnessedCheckpointCount() uint64 { return c.unwitnessed.Load() }
+func (c *CosignatureCollector) UnwitnessedCheckpointCount() uint64 { return c.unwitnessed.Load() }
 
 // close waits for the requests to the witnesses to end. The caller must have cancelled their context.
-func (c *Cosigner) close() {
+func (c *CosignatureCollector) close() {
 	if c.client != nil {
 		c.client.Close()
 	}
@@ -93,7 +93,7 @@ func (c *Cosigner) close() {
 // collect requests the witnesses' cosignatures for a signed checkpoint, and returns the signed note with the cosignatures
 // appended. If there is no quorum within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects,
 // collect returns an error.
-func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
+func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	if c.client == nil {
 		return checkpoint.Note, nil
 	}
@@ -145,12 +145,12 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 }
 
 // hasRecovered reports whether the last checkpoint lacks a cosignature quorum, but enough witnesses are working again.
-func (c *Cosigner) hasRecovered() bool {
+func (c *CosignatureCollector) hasRecovered() bool {
 	return c.lacksQuorum && c.client != nil && c.client.HasWorkingQuorum()
 }
 
 // checkObjections stores the witnesses' objections from this term, and returns an error while any objection is active.
-func (c *Cosigner) checkObjections(ctx context.Context, term *lifecycle.LeaderTerm, origin string) error {
+func (c *CosignatureCollector) checkObjections(ctx context.Context, term *lifecycle.LeaderTerm, origin string) error {
 	var received []logsigner.Objection
 	if c.client != nil && c.term == term {
 		received = c.client.Objections()
@@ -161,7 +161,7 @@ func (c *Cosigner) checkObjections(ctx context.Context, term *lifecycle.LeaderTe
 // waitContext returns the context for waiting on the witnesses. It ends after the timeout, or earlier if waiting has become
 // pointless: this node no longer leads, too many entries wait for the next seal, a witness objects, or the root zone has changed
 // the witnesses or their quorum.
-func (c *Cosigner) waitContext(
+func (c *CosignatureCollector) waitContext(
 	ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, timeout time.Duration,
 ) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)

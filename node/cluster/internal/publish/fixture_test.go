@@ -72,7 +72,7 @@ func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *P
 			WaitIndex:  func(context.Context, uint64) error { return nil },
 			Quarantine: func(reason error) { n.quarantined = reason },
 		},
-		Cosigner: &Cosigner{
+		Cosigner: &CosignatureCollector{
 			Name: "a", LogSigner: signer, Life: life, State: store, Others: n, Objections: objections, Leader: n,
 			CommittedMembers: members,
 		},

@@ -25,8 +25,8 @@ const BootstrapIndex = 1
 // configuration. So the result is certain in only two cases:
 //   - The configuration has never changed.
 //   - A voter has signed under the current configuration. The log only grows, so no earlier checkpoint is larger.
-func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int64, known bool) {
-	if published := c.State.Log().Published(); published != nil {
+func (c *CosignatureCollector) largestSigned(ctx context.Context, timeline uint64) (size int64, known bool) {
+	if published := c.State.Log().CurrentPublication(); published != nil {
 		size = published.Size
 	}
 	if c.Others.Alone() {
@@ -61,15 +61,15 @@ func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int
 
 // askLastSigned returns the last signed checkpoint of this node and of each other voter, in any order. An element is nil if the
 // node did not respond, or does not know its last checkpoint.
-func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*logsigner.LastSigned {
+func (c *CosignatureCollector) askLastSigned(ctx context.Context, voters []string) []*logsigner.SignedCheckpointInfo {
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()
 
 	index, _ := c.State.Applied()
-	all := []*logsigner.LastSigned{c.LogSigner.LastSigned()}
+	all := []*logsigner.SignedCheckpointInfo{c.LogSigner.LastSignedCheckpoint()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
 
-	replies := make(chan *logsigner.LastSigned, len(others))
+	replies := make(chan *logsigner.SignedCheckpointInfo, len(others))
 	for _, name := range others {
 		c.Life.Go(func() {
 			var reply RootReply

@@ -10,7 +10,7 @@ import (
 
 // A new leader queries the voters for the largest checkpoint that any node has signed. If it trusted incomplete replies, it would
 // mistake an honest witness's larger checkpoint for evidence of a rollback.
-func TestLargestCheckpointIsUnknownUntilAllSignersReply(t *testing.T) {
+func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
@@ -20,19 +20,19 @@ func TestLargestCheckpointIsUnknownUntilAllSignersReply(t *testing.T) {
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64
-		c           *logsigner.LastSigned // nil if voter c is down
+		c           *logsigner.SignedCheckpointInfo // nil if voter c is down
 		wantSize    int64
 		wantKnown   bool
 	}{
-		{name: "founding members", configIndex: BootstrapIndex, c: &logsigner.LastSigned{}, wantSize: 5, wantKnown: true},
+		{name: "founding members", configIndex: BootstrapIndex, c: &logsigner.SignedCheckpointInfo{}, wantSize: 5, wantKnown: true},
 		{name: "a voter is down", configIndex: BootstrapIndex, wantSize: 5},
-		{name: "members changed since", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7, ConfigIndex: 8}, wantSize: 7},
-		{name: "same members", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7, ConfigIndex: 9}, wantSize: 7, wantKnown: true},
-		{name: "earlier epoch", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline - 1, Size: 7, ConfigIndex: 9}, wantSize: 5},
-		{name: "unknown configuration", configIndex: 0, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7}, wantSize: 7},
+		{name: "members changed since", configIndex: 9, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7, ConfigIndex: 8}, wantSize: 7},
+		{name: "same members", configIndex: 9, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7, ConfigIndex: 9}, wantSize: 7, wantKnown: true},
+		{name: "earlier epoch", configIndex: 9, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline - 1, Size: 7, ConfigIndex: 9}, wantSize: 5},
+		{name: "unknown configuration", configIndex: 0, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{TimelineNumber: timeline, Size: 5, ConfigIndex: BootstrapIndex}}}
+		n.replies = map[string]RootReply{"b": {Signed: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 5, ConfigIndex: BootstrapIndex}}}
 		if tc.c != nil {
 			n.replies["c"] = RootReply{Signed: tc.c}
 		}
@@ -45,9 +45,9 @@ func TestLargestCheckpointIsUnknownUntilAllSignersReply(t *testing.T) {
 }
 
 // All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
-func TestLargestCheckpointIsUnknownIfMembershipChanges(t *testing.T) {
+func TestLastCheckpointQueryFailsIfMembershipChanges(t *testing.T) {
 	n := newTestNode(t)
-	n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{}}, "c": {Signed: &logsigner.LastSigned{}}}
+	n.replies = map[string]RootReply{"b": {Signed: &logsigner.SignedCheckpointInfo{}}, "c": {Signed: &logsigner.SignedCheckpointInfo{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
 		configIndex++ // the first call returns BootstrapIndex
@@ -60,11 +60,11 @@ func TestLargestCheckpointIsUnknownIfMembershipChanges(t *testing.T) {
 }
 
 // A node reports its last signed checkpoint only when it is neither leading nor signing. Otherwise the reply could be outdated.
-func TestNodeWithholdsLastCheckpointWhileLeadingOrSigning(t *testing.T) {
+func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
-	reported := func() *logsigner.LastSigned {
-		reply, err := n.HandleRoot(t.Context(), RootRequest{WantSigned: true})
+	reported := func() *logsigner.SignedCheckpointInfo {
+		reply, err := n.HandleRootRequest(t.Context(), RootRequest{WantSigned: true})
 		noError(t, err)
 		return reply.Signed
 	}
@@ -86,14 +86,14 @@ func TestNodeWithholdsLastCheckpointWhileLeadingOrSigning(t *testing.T) {
 }
 
 // A follower signs the published checkpoint again to test its key. That must not change what it reports to later leaders.
-func TestSigningCheckpointAgainKeepsItsConfigIndex(t *testing.T) {
+func TestKeySelfTestDoesNotChangeRecordedConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7
 	noError(t, n.publishNext())
 
 	n.configIndex = 9
 	noError(t, n.Signer.signAgain(n.next))
-	if got := n.LogSigner.LastSigned().ConfigIndex; got != 7 {
+	if got := n.LogSigner.LastSignedCheckpoint().ConfigIndex; got != 7 {
 		t.Errorf("recorded configuration index: got %d, want 7", got)
 	}
 }

@@ -91,7 +91,7 @@ func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objectio
 func (o *Objections) origin() string {
 	log := o.State.Log()
 	next, due := log.UnpublishedCheckpoint(o.LogSigner.Host)
-	if published := log.Published(); !due && published != nil {
+	if published := log.CurrentPublication(); !due && published != nil {
 		return published.Origin
 	}
 	return next.Origin

@@ -22,7 +22,7 @@ const failureLogInterval = time.Minute
 // which is the leaf that closes a batch of entries. The leader signs the checkpoint, has external servers (the witnesses) cosign
 // it, and commits it through Raft, so that every node serves it. Clients' writes never wait for these steps.
 //
-// Only the Sealer's goroutine publishes. HandleRoot (root.go) and Warning (warning.go) may be called concurrently.
+// Only the Sealer's goroutine publishes. HandleRootRequest (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
 	Timeout   time.Duration     // limits the wait for the checkpoint's Raft proposal
@@ -34,7 +34,7 @@ type Publisher struct {
 	Leader           Leader
 	RootCheck        *RootHashCheck
 	Signer           *Signer
-	Cosigner         *Cosigner
+	Cosigner         *CosignatureCollector
 
 	signing         atomic.Bool             // true during Publisher.sign
 	failure         atomic.Pointer[failure] // nil while publishing works
@@ -47,7 +47,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 	log := p.State.Log()
 	// Without a key there is nothing to retry. A missing key is a failure only if the registry has published checkpoints before.
 	if p.LogSigner == nil {
-		if log.Published() != nil {
+		if log.CurrentPublication() != nil {
 			p.logFailure(errNoKey)
 		}
 		return true

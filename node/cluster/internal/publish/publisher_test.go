@@ -70,7 +70,7 @@ func TestCheckpointIsNotSignedAfterLeaderTermEnds(t *testing.T) {
 }
 
 // Once a checkpoint is published, the node refuses to sign the next one with a key that the policy does not allow.
-func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
+func TestPublishingFailsIfKeyIsNotInPolicy(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	n.seal()
@@ -84,7 +84,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 
 // A restore changes the log's origin, so the policy's checkpoint keys stop matching. Every voter warns about that, but none
 // becomes unhealthy.
-func TestNodeOnlyWarnsIfPolicyKeysBelongToAnotherLog(t *testing.T) {
+func TestPolicyKeyForWrongOriginIsOnlyAWarning(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
 	noError(t, err)
@@ -101,7 +101,7 @@ func TestNodeOnlyWarnsIfPolicyKeysBelongToAnotherLog(t *testing.T) {
 
 // Until a leader begins the new log, a restored node still holds the ended log. The node must not advise the operator to list the
 // ended log's key in the policy, because such a policy would stop all proofs.
-func TestRestoredNodeSkipsKeyCheckForEndedTimeline(t *testing.T) {
+func TestKeyCheckIsSkippedUntilNewTimelineBegins(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	n.LogSigner.Key = testkit.Key()
@@ -114,7 +114,7 @@ func TestRestoredNodeSkipsKeyCheckForEndedTimeline(t *testing.T) {
 }
 
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
-func TestRelayedObjectionPreventsSigningUntilOverruled(t *testing.T) {
+func TestLeaderStopsSigningAfterFollowerRelaysWitnessConflict(t *testing.T) {
 	n := newTestNode(t)
 	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
 	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}

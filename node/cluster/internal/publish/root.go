@@ -50,11 +50,11 @@ type RootReply struct {
 	Objections []logsigner.Objection `cbor:"3,keyasint,omitempty"`
 
 	// Signed is the last checkpoint that the voter has signed, or nil if that is unknown.
-	Signed *logsigner.LastSigned `cbor:"4,keyasint,omitempty"`
+	Signed *logsigner.SignedCheckpointInfo `cbor:"4,keyasint,omitempty"`
 }
 
-// HandleRoot handles the leader's RootRequest on a voter.
-func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootReply, error) {
+// HandleRootRequest handles the leader's RootRequest on a voter.
+func (p *Publisher) HandleRootRequest(ctx context.Context, request RootRequest) (RootReply, error) {
 	reply, err := p.RootCheck.answer(ctx, request)
 	if err != nil {
 		return RootReply{}, err
@@ -63,7 +63,7 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 	// The caller treats Signed as the largest checkpoint that this node has signed. If this node may be about to sign a larger
 	// one, it leaves Signed nil, which means unknown.
 	if request.WantSigned && p.LogSigner != nil && !p.maySign() {
-		reply.Signed = p.LogSigner.LastSigned()
+		reply.Signed = p.LogSigner.LastSignedCheckpoint()
 	}
 	return reply, nil
 }

@@ -31,7 +31,7 @@ const resealAfter = 5 * time.Second
 // Seals need a minimum cluster version. Below it, every node backfills instead: it builds the log's Merkle tree locally, in the
 // background. So the first seal after an upgrade has little to add, and does not block writes for long.
 type Sealer struct {
-	Zone        ZoneFunc // nil if the node follows no root zone
+	Zone        ZoneVersionFunc // nil if the node follows no root zone
 	Now         func() registry.Millis
 	IsSoleVoter func() bool
 	Timeout     time.Duration // limits the wait for a seal's Raft proposal
@@ -50,9 +50,9 @@ type Sealer struct {
 	loggedZone  registry.ZoneVersion // the last root zone version known to be in the log
 }
 
-// ZoneFunc returns the version of the root zone that this node has verified, or zero. The root zone is the signed list of all
+// ZoneVersionFunc returns the version of the root zone that this node has verified, or zero. The root zone is the signed list of all
 // registries. The second result is true if that version lists logKey, the public key of this registry's log.
-type ZoneFunc func(logKey string) (version registry.ZoneVersion, admitted bool)
+type ZoneVersionFunc func(logKey string) (version registry.ZoneVersion, admitted bool)
 
 // Run calls Step whenever work may be due, until the node closes or fails.
 func (s *Sealer) Run() {
@@ -109,12 +109,12 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	// Sleep until the next seal is due. After a failure to publish, new entries must not cut the sleep short, or each of them
 	// would cause another attempt.
 	due, _ := s.State.NextSealTime()
-	if last := s.State.Log().Published(); last != nil && published && s.Publisher.Cosigner.hasRecovered() {
+	if last := s.State.Log().CurrentPublication(); last != nil && published && s.Publisher.Cosigner.hasRecovered() {
 		if early := last.Time.Add(resealAfter); early.Before(due) {
 			due = early
 		}
 	}
-	registryTime := max(s.Now(), s.State.LastTime())
+	registryTime := max(s.Now(), s.State.LastEntryTime())
 	if wait := due.Sub(registryTime.Time()); wait > 0 {
 		return min(wait, idleInterval), published
 	}
@@ -151,7 +151,7 @@ func (s *Sealer) dryRun() error {
 
 // logZone appends a new version of the root zone to the Merkle log. After a failure, the next call tries again.
 func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
-	published := s.State.Log().Published()
+	published := s.State.Log().CurrentPublication()
 	if s.Zone == nil || published == nil {
 		return
 	}

@@ -13,7 +13,7 @@ func (w interruptingWriter) CheckSpace() error {
 	return nil
 }
 
-func TestBusySealerDoesNotMissFirstEntry(t *testing.T) {
+func TestSealerDetectsFirstEntryAppliedDuringStep(t *testing.T) {
 	n := newEmptyNode(t)
 	n.raiseClusterVersion()
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() { n.installPolicy() }}}

@@ -52,7 +52,7 @@ type Signer struct {
 
 // Fault returns why this node cannot sign, or nil.
 func (s *Signer) Fault() error {
-	if slowFor := s.latency.SlowFor(); slowFor > s.StallTimeout {
+	if slowFor := s.latency.SlowStreakDuration(); slowFor > s.StallTimeout {
 		return fmt.Errorf("the checkpoint key is slow: for %s, each signature has taken more than %s",
 			slowFor.Round(time.Second), health.SlowThreshold)
 	}
@@ -63,7 +63,7 @@ func (s *Signer) Fault() error {
 }
 
 // Slow reports whether signing is currently slow, even if that is not a fault yet.
-func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
+func (s *Signer) Slow() bool { return s.latency.SlowStreakDuration() > 0 }
 
 // sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration, which LogSigner records
 // with the signature.
@@ -95,7 +95,7 @@ func (k timedKey) Sign(message []byte) (signature []byte, err error) {
 
 // probe makes a test signature, if one is due, and stores the result for Fault.
 func (s *Signer) probe(isLeader bool) {
-	published := s.State.Log().Published()
+	published := s.State.Log().CurrentPublication()
 	if published == nil || s.Replica || time.Since(s.settingsCheckedAt) < health.ProbeInterval/2 {
 		return
 	}
@@ -110,7 +110,7 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 	s.keyProbedAt = time.Now()
-	_, err := s.timedLogSigner().SignEmpty(s.LogSigner.Host + "/probe") // no real log has this origin
+	_, err := s.timedLogSigner().SignEmptyCheckpoint(s.LogSigner.Host + "/probe") // no real log has this origin
 	s.probeErr.Set(err)
 
 	// Only a successful real signature clears signErr, and only a leader signs. A former leader would keep its last error
@@ -129,7 +129,7 @@ func (s *Signer) probe(isLeader bool) {
 // lead.
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
-	if last := s.LogSigner.LastSigned(); last != nil && last.TimelineNumber == checkpoint.Epoch {
+	if last := s.LogSigner.LastSignedCheckpoint(); last != nil && last.TimelineNumber == checkpoint.Epoch {
 		configIndex = last.ConfigIndex
 	}
 	_, err := s.timedLogSigner().SignWithConfigIndex(checkpoint, s.State.Log(), configIndex)
@@ -138,7 +138,7 @@ func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 
 // checkSettings returns an error if this node's key or host name cannot continue the published log.
 func (s *Signer) checkSettings() error {
-	published := s.State.Log().Published()
+	published := s.State.Log().CurrentPublication()
 	if published == nil || s.Replica {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (s *Signer) checkSettings() error {
 // help.
 func (s *Signer) checkFirstKey() error {
 	log := s.State.Log()
-	if s.LogSigner == nil || s.Replica || log.Published() != nil {
+	if s.LogSigner == nil || s.Replica || log.CurrentPublication() != nil {
 		return nil
 	}
 	first, due := log.UnpublishedCheckpoint(s.LogSigner.Host)
@@ -182,7 +182,7 @@ func (s *Signer) checkFirstKey() error {
 // useless ones. The registry's policy lists the allowed keys. If it lists none, only the log's current key is allowed.
 func (s *Signer) checkKey(key string) error {
 	allowed := s.State.Policy().Checkpoint
-	if published := s.State.Log().Published(); len(allowed) == 0 && published != nil {
+	if published := s.State.Log().CurrentPublication(); len(allowed) == 0 && published != nil {
 		allowed = []string{published.Key}
 	}
 

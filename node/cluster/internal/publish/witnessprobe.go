@@ -30,7 +30,7 @@ const witnessProbeInterval = 4 * time.Second
 // must consult the witnesses before it signs anything.
 type WitnessProbe struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
-	Witnesses WitnessFunc       // nil if none are configured
+	Witnesses WitnessConfigFunc // nil if none are configured
 	Replica   bool
 	Life      *lifecycle.Lifetime
 	State     *state.Store
@@ -59,7 +59,7 @@ func (w *WitnessProbe) Run() {
 	var lastPublished *state.Publication
 	wasPending := false
 	w.Life.Repeat(witnessProbeInterval, func() {
-		published := w.State.Log().Published()
+		published := w.State.Log().CurrentPublication()
 		_, pending := w.State.Log().UnpublishedCheckpoint(w.LogSigner.Host)
 		overdue := pending && wasPending && published == lastPublished
 		lastPublished = published

@@ -6,15 +6,15 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// Unfiltered is a node's underlying Raft transport, which Filter wraps.
-type Unfiltered struct {
+// BaseTransport is a node's underlying Raft transport, which Filter wraps.
+type BaseTransport struct {
 	raft.Transport
 
 	sendToSelf func(id raft.ServerID) // sends a TimeoutNow request to this node
 }
 
 // NewLoopback returns the transport of a standalone node, which has no network.
-func NewLoopback(name string) *Unfiltered {
+func NewLoopback(name string) *BaseTransport {
 	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
 	_, sender := raft.NewInmemTransport("")
 	sender.Connect(address, own)
@@ -22,12 +22,12 @@ func NewLoopback(name string) *Unfiltered {
 	sendToSelf := func(id raft.ServerID) {
 		_ = sender.TimeoutNow(id, address, newTimeoutNow(), new(raft.TimeoutNowResponse))
 	}
-	return &Unfiltered{Transport: own, sendToSelf: sendToSelf}
+	return &BaseTransport{Transport: own, sendToSelf: sendToSelf}
 }
 
 // NewNetwork returns a transport that reaches the other nodes over links. It receives messages only from the nodes for which
 // accepts returns true.
-func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*Unfiltered, error) {
+func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*BaseTransport, error) {
 	if guard, ok := links.(peerrpc.RaftConnFilter); ok {
 		guard.GuardRaft(accepts)
 	}
@@ -40,15 +40,15 @@ func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*Unfiltere
 	sendToSelf := func(id raft.ServerID) {
 		go func() { _ = network.TimeoutNow(id, network.LocalAddr(), newTimeoutNow(), new(raft.TimeoutNowResponse)) }()
 	}
-	return &Unfiltered{Transport: network, sendToSelf: sendToSelf}, nil
+	return &BaseTransport{Transport: network, sendToSelf: sendToSelf}, nil
 }
 
 // StartElection makes this node start an election at once. name is this node's name. A sole voter calls it at startup, to avoid
 // waiting for a heartbeat timeout. If the request is lost, that timeout starts the election.
-func (b *Unfiltered) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
+func (b *BaseTransport) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
 
 // Close closes the transport, which ends all snapshot transfers.
-func (b *Unfiltered) Close() error { return closeTransport(b.Transport) }
+func (b *BaseTransport) Close() error { return closeTransport(b.Transport) }
 
 func closeTransport(t raft.Transport) error {
 	if closer, ok := t.(raft.WithClose); ok {

@@ -32,9 +32,9 @@ type FormerMemberFilter struct {
 	logged map[string]bool // former members that were already logged
 }
 
-// Refuse rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's term. The
+// RejectIfForbidden rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's term. The
 // former members would adopt that term, and could then win an election in a later one.
-func (f *FormerMemberFilter) Refuse(rpc raft.RPC) bool {
+func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
 		return false
@@ -77,7 +77,7 @@ func (f *FormerMemberFilter) hasRejoined(sender string, rpc raft.RPC) (rejoined 
 
 	// The sender may have rejoined while this node was down. This node can learn that only from the sender's entries.
 	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
-		return f.SharesHistory(request)
+		return f.SenderHasRecoveryEntry(request)
 	}
 	return false, 0
 }
@@ -95,11 +95,11 @@ func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 	return false
 }
 
-// SharesHistory reports whether the request proves that the sender's Raft log contains the recovery entry.
+// SenderHasRecoveryEntry reports whether the request proves that the sender's Raft log contains the recovery entry.
 //
 // If the request is inconclusive, retryAt may be an earlier PrevLogEntry with which another request could settle the question.
 // Otherwise retryAt is 0.
-func (f *FormerMemberFilter) SharesHistory(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
+func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {
 		isRecoveryEntry := func(l *raft.Log) bool { return l.Index == f.Recovery.Index && l.Term == f.Recovery.Term }

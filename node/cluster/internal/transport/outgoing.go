@@ -92,7 +92,7 @@ func (f *Filter) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestVoteRequest, response *raft.RequestVoteResponse,
 ) error {
 	if f.BoundToTerm() {
-		return peerrpc.Unavailable("node %s does not stand for election yet: a write of its last term has no outcome", f.Name)
+		return peerrpc.Unavailablef("node %s does not stand for election yet: a write of its last term has no outcome", f.Name)
 	}
 	return f.Transport.RequestVote(id, target, request, response)
 }
@@ -109,7 +109,7 @@ func (f *Filter) RequestPreVote(
 	}
 
 	if !f.Participation.HasStarted() {
-		return peerrpc.Unavailable("node %s does not stand for election yet: it first asks the other nodes how far its data reached",
+		return peerrpc.Unavailablef("node %s does not stand for election yet: it first asks the other nodes how far its data reached",
 			f.Name)
 	}
 

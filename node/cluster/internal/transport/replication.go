@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Replication tracks whether each follower receives the entries that this node sends as the leader. Filter.AppendEntries supplies
+// ReplicationTracker tracks whether each follower receives the entries that this node sends as the leader. Filter.AppendEntries supplies
 // the results. An unhealthy leader also uses Replication to mute itself. Replication is safe for concurrent use.
-type Replication struct {
+type ReplicationTracker struct {
 	Name            string // this node's name
 	ElectionTimeout time.Duration
 	StallTimeout    time.Duration // how long entries may go unacknowledged before that is a fault
@@ -39,7 +39,7 @@ type stream struct {
 }
 
 // stream returns the stream to a follower in a term. For an outdated term it returns a throwaway value.
-func (r *Replication) stream(id raft.ServerID, term uint64) *stream {
+func (r *ReplicationTracker) stream(id raft.ServerID, term uint64) *stream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -60,7 +60,7 @@ func (r *Replication) stream(id raft.ServerID, term uint64) *stream {
 
 // CanSend reports whether Raft could send an entry to the follower without delay. If it could not, a leadership transfer to
 // that follower would block, and a second transfer would hang.
-func (r *Replication) CanSend(name string, term uint64) bool {
+func (r *ReplicationTracker) CanSend(name string, term uint64) bool {
 	s := r.stream(raft.ServerID(name), term)
 	inFlightSince := s.inFlightSince.Load()
 	if s.backingOff.Load() {
@@ -70,19 +70,19 @@ func (r *Replication) CanSend(name string, term uint64) bool {
 }
 
 // Mute drops all heartbeats and entries that this node sends in the term, so that the others elect a new leader.
-func (r *Replication) Mute(term uint64) { r.mutedTerm.Store(term) }
+func (r *ReplicationTracker) Mute(term uint64) { r.mutedTerm.Store(term) }
 
 // IsMuted reports whether Mute was called for the term.
-func (r *Replication) IsMuted(term uint64) bool { return r.mutedTerm.Load() == term }
+func (r *ReplicationTracker) IsMuted(term uint64) bool { return r.mutedTerm.Load() == term }
 
 // Fault returns the result of the last Sample.
-func (r *Replication) Fault() error { return r.fault.Get() }
+func (r *ReplicationTracker) Fault() error { return r.fault.Get() }
 
 // Sample records a fault if this node leads, and its entries have reached no majority for StallTimeout. Heartbeats and pings
 // can succeed meanwhile, for example on a link that drops only large packets.
-func (r *Replication) Sample() { r.fault.Set(r.check()) }
+func (r *ReplicationTracker) Sample() { r.fault.Set(r.check()) }
 
-func (r *Replication) check() error {
+func (r *ReplicationTracker) check() error {
 	if !r.Raft.IsLeader() {
 		return nil
 	}

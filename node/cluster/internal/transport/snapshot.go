@@ -88,7 +88,7 @@ func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequ
 	ticker := time.Tick(f.ElectionTimeout / 2)
 
 	incoming := f.Transport.Consumer()
-	maxSilence := peerrpc.MaxSnapshotPause
+	maxSilence := peerrpc.SnapshotStallTimeout
 	for {
 		select {
 		case response := <-done:

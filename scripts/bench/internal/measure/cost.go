@@ -31,14 +31,14 @@ func (c Cost) PerWrite(total int64) float64 { return float64(total) / float64(c.
 
 // MeasureBatchWrites submits count operations in batches, and returns their cost.
 func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Cost, error) {
-	return n.CostOf(count, func() error { return n.SubmitAll(count, operation) })
+	return n.MeasureCost(count, func() error { return n.SubmitAll(count, operation) })
 }
 
-// CostOf runs the load function, which makes count writes. It waits for the resulting compactions, and returns the total cost.
+// MeasureCost runs the load function, which makes count writes. It waits for the resulting compactions, and returns the total cost.
 //
 // Bytes are counted at write system calls, because the kernel's count of written pages overstates Bolt's small rewrites. Bytes
 // that went neither to the state's files nor to this client are attributed to the Raft log.
-func (n *Node) CostOf(count int, load func() error) (Cost, error) {
+func (n *Node) MeasureCost(count int, load func() error) (Cost, error) {
 	before, err := n.Usage()
 	if err != nil {
 		return Cost{}, err

@@ -144,17 +144,19 @@ func (p *Passport) Hash() [32]byte { return sha256.Sum256(p.createInput()) }
 // Create returns the operation that creates the passport.
 func (p *Passport) Create() []byte { return p.sign(p.createInput()) }
 
-// UnsignedCreate is like Create, but faster: its signature is random bytes.
-func (p *Passport) UnsignedCreate() []byte { return p.operation(p.createInput(), p.noise[:]) }
+// NewUnsignedCreateOperation is like Create, but faster: its signature is random bytes.
+func (p *Passport) NewUnsignedCreateOperation() []byte {
+	return p.operation(p.createInput(), p.noise[:])
+}
 
-// ReplaceGrantKey returns the passport's second operation, which replaces its grant key.
-func (p *Passport) ReplaceGrantKey() []byte {
+// NewReplaceGrantKeyOperation returns the passport's second operation, which replaces its grant key.
+func (p *Passport) NewReplaceGrantKeyOperation() []byte {
 	return p.sign(p.signingInput(p.updateMembers(), "grant-2", p.keys[nextGrantKey]))
 }
 
-// RemoveStrand returns an alternative second operation, which replaces the strand with a decoy. The strongest key signs it, so
+// NewRemoveStrandOperation returns an alternative second operation, which replaces the strand with a decoy. The strongest key signs it, so
 // the registry erases the strand immediately.
-func (p *Passport) RemoveStrand() []byte {
+func (p *Passport) NewRemoveStrandOperation() []byte {
 	without := *p
 	for i := range without.digests {
 		decoy := sha256.Sum256(p.digests[i][:])

@@ -38,8 +38,8 @@ func Overview(ctx context.Context, data string) (wire.Overview, error) {
 	return o, admin(data).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
 }
 
-// Join adds the given node to the cluster. n must already be a member.
-func (n *Node) Join(ctx context.Context, other *Node) error {
+// AddMember adds the given node to the cluster. n must already be a member.
+func (n *Node) AddMember(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathJoin, wire.Join{Name: other.Name, Address: other.Address, Replica: other.Replica}, nil)
 }
 

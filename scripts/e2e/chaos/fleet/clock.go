@@ -15,9 +15,9 @@ import (
 // tag reads it.
 func (n *Node) clockFile() string { return n.fleet.site.Path(n.Name + ".clock") }
 
-// SetClock offsets the node's wall clock: forward if by is positive, back if it is negative. 0 restores the correct time. The
+// SetClockOffset offsets the node's wall clock: forward if by is positive, back if it is negative. 0 restores the correct time. The
 // offset survives restarts.
-func (n *Node) SetClock(by time.Duration) error {
+func (n *Node) SetClockOffset(by time.Duration) error {
 	next := n.clockFile() + ".new"
 	err := os.WriteFile(next, fmt.Appendf(nil, "%.3f\n", by.Seconds()), 0o600)
 	return errors.Join(err, os.Rename(next, n.clockFile())) // so the node never reads half a file

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// savedDir returns the directory on the node's disk in which SaveData puts its copy.
+// savedDir returns the directory on the node's disk in which SaveDataForRollback puts its copy.
 func (n *Node) savedDir() string { return filepath.Join(n.dir, "kept") }
 
 // CopyData kills the node and copies its data into a new directory. The caller has to start the node again.
@@ -21,8 +21,8 @@ func (n *Node) CopyData(to string) error {
 	return n.whileStopped(func() error { return copyData(n.DataDir(), to) })
 }
 
-// SaveData kills the node and saves a copy of its data for RollBack. The caller has to start the node again.
-func (n *Node) SaveData() error {
+// SaveDataForRollback kills the node and saves a copy of its data for RollBack. The caller has to start the node again.
+func (n *Node) SaveDataForRollback() error {
 	return n.whileStopped(func() error {
 		err := copyData(n.DataDir(), n.savedDir())
 		if err == nil {
@@ -35,7 +35,7 @@ func (n *Node) SaveData() error {
 	})
 }
 
-// RollBack kills the node and replaces its data with the copy that SaveData made. The caller has to start the node again.
+// RollBack kills the node and replaces its data with the copy that SaveDataForRollback made. The caller has to start the node again.
 func (n *Node) RollBack() error {
 	return n.whileStopped(func() error {
 		if _, err := os.Stat(n.savedDir()); err != nil {

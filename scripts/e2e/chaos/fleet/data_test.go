@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The socket that a killed process leaves behind must not break SaveData or RollBack.
+// The socket that a killed process leaves behind must not break SaveDataForRollback or RollBack.
 func TestRollBackRestoresSavedData(t *testing.T) {
 	t.Parallel()
 	dir := testkit.SocketDir(t)
@@ -39,7 +39,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := n.SaveData(); err != nil {
+	if err := n.SaveDataForRollback(); err != nil {
 		t.Fatal(err)
 	}
 	write("raft/log", "new")
@@ -62,7 +62,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 }
 
 // A process that was killed has no last error.
-func TestExitIncludesLastPrintedError(t *testing.T) {
+func TestLastErrorIsExtractedFromProcessOutput(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
 	if got, want := (Exit{ExitUsage, output}).LastError(), "dcann: usage: the data of node n1\nsecond line"; got != want {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// MinFree is how much disk space the nodes are told to keep free, in bytes.
-const MinFree = 16 << 20
+// MinFreeDiskBytes is how much disk space the nodes are told to keep free, in bytes.
+const MinFreeDiskBytes = 16 << 20
 
 // diskSize is the size of a node's file system, in bytes. The image file is sparse.
 const diskSize = 4 << 30
@@ -211,18 +211,18 @@ func (d *disk) free() error {
 	return errors.Join(dir.Sync(), dir.Close()) // otherwise a power cut brings the ballast back
 }
 
-// FillDisk allocates disk space until only the given number of bytes is free. FreeDisk releases the space.
+// FillDisk allocates disk space until only the given number of bytes is free. FreeDiskSpace releases the space.
 func (n *Node) FillDisk(left int64) error { return n.disk.fill(left) }
 
-func (n *Node) FreeDisk() error { return n.disk.free() }
+func (n *Node) FreeDiskSpace() error { return n.disk.free() }
 
 // FreezeDisk makes every write wait until ThawDisk.
 func (n *Node) FreezeDisk() error { return n.disk.freeze() }
 
 func (n *Node) ThawDisk() error { return n.disk.thaw() }
 
-// PowerCut kills the node, and its disk loses everything that was not synced. The caller has to start the
+// CutPower kills the node, and its disk loses everything that was not synced. The caller has to start the
 // node again.
-func (n *Node) PowerCut() error {
+func (n *Node) CutPower() error {
 	return n.whileStopped(n.disk.powerCut)
 }

@@ -47,7 +47,7 @@ func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 	return socket
 }
 
-func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
+func TestNetworkPartitionAffectsOnlyChosenNodes(t *testing.T) {
 	t.Parallel()
 	testkit.SkipIfShort(t)
 	n := newNamespaces(t, 2)
@@ -90,7 +90,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 func testDisk(t *testing.T) *disk {
 	t.Helper()
 	testkit.SkipIfShort(t)
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	dir := t.TempDir()
 	mount := filepath.Join(dir, "m")
 	if err := os.Mkdir(mount, 0o700); err != nil {
@@ -167,7 +167,7 @@ func TestBindMountedDiskIsWritableAfterPowerCut(t *testing.T) {
 	}
 }
 
-func TestWritesHangOnFrozenDiskAndFailOnFullDisk(t *testing.T) {
+func TestDiskFaultInjection(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	written := make(chan error, 1)

@@ -18,11 +18,11 @@ import (
 // Country is the registry's country. No real country has this code.
 const Country = registry.Country("xa")
 
-// Voters is the number of founding members. The fleet has one more node, the replica.
-const Voters = 3
+// VoterCount is the number of founding members. The fleet has one more node, the replica.
+const VoterCount = 3
 
 // spareHost is the number of a network host that no node uses. The nodes have the lower numbers.
-const spareHost = Voters + 1
+const spareHost = VoterCount + 1
 
 // Config describes the environment in which the nodes run.
 type Config struct {
@@ -49,7 +49,7 @@ type Fleet struct {
 // New sets up a fleet at an empty site, but starts no node. Everything is removed when the test ends.
 func New(s *sitetest.Site, c Config) *Fleet {
 	s.T.Helper()
-	s.KeepLogs()
+	s.EnableLogFiles()
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	f := &Fleet{site: s, config: c, quit: make(chan struct{}), wires: NewNetwork(s, spareHost+1, c.Namespaces)}
 
@@ -57,10 +57,10 @@ func New(s *sitetest.Site, c Config) *Fleet {
 	f.clocks, err = builtForChaos(s.Program)
 	s.Must(err)
 
-	args := []string{"cluster", "init", "--dir", f.InitDir(), "--country", string(Country), "--set", "shutdown-delay=0s"}
+	args := []string{"cluster", "init", "--dir", f.ClusterDir(), "--country", string(Country), "--set", "shutdown-delay=0s"}
 	args = append(args, c.Init...)
-	for i := range Voters + 1 {
-		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == Voters}
+	for i := range VoterCount + 1 {
+		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == VoterCount}
 		n.Address, n.HTTP = f.wires.Addresses(i)
 		f.provision(n)
 		flag := "--node"
@@ -94,7 +94,7 @@ func (f *Fleet) provision(n *Node) {
 	}
 
 	// All clients share one IP address, so the per-address rate limits are disabled.
-	n.site = s.WithEnv("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", RaftLogBytes),
+	n.site = s.WithEnv("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFreeDiskBytes), fmt.Sprint("DCANN_LOG_BYTES=", RetainedRaftLogBytes),
 		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
 	if f.clocks {
 		n.site = n.site.WithEnv("DCANN_CHAOS_CLOCK=" + n.clockFile())
@@ -105,17 +105,17 @@ func (f *Fleet) provision(n *Node) {
 	}
 }
 
-// InitDir returns the directory that dcann cluster init has written.
-func (f *Fleet) InitDir() string { return f.site.Path("d") }
+// ClusterDir returns the directory that dcann cluster init has written.
+func (f *Fleet) ClusterDir() string { return f.site.Path("d") }
 
 // Nodes returns all nodes, the replica last.
 func (f *Fleet) Nodes() []*Node { return f.nodes }
 
 // VoterNodes returns the founding members.
-func (f *Fleet) VoterNodes() []*Node { return f.nodes[:Voters] }
+func (f *Fleet) VoterNodes() []*Node { return f.nodes[:VoterCount] }
 
 // Replica returns the node that never votes.
-func (f *Fleet) Replica() *Node { return f.nodes[Voters] }
+func (f *Fleet) Replica() *Node { return f.nodes[VoterCount] }
 
 // HasNamespaces reports whether each node has its own network namespace, so that links can be cut.
 func (f *Fleet) HasNamespaces() bool { return f.config.Namespaces }
@@ -132,8 +132,8 @@ func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
-// NodeCommand runs "dcann cluster" with the given subcommand against n's admin socket.
-func (f *Fleet) NodeCommand(ctx context.Context, n *Node, what string, args ...string) (string, error) {
+// RunClusterCommand runs "dcann cluster" with the given subcommand against n's admin socket.
+func (f *Fleet) RunClusterCommand(ctx context.Context, n *Node, what string, args ...string) (string, error) {
 	return f.Command(ctx, append([]string{"cluster", what, "--admin", n.admin()}, args...)...)
 }
 
@@ -157,8 +157,8 @@ func (f *Fleet) Heal(ctx context.Context) error {
 		if n.disk != nil {
 			errs = append(errs, n.disk.thaw(), n.disk.free())
 		}
-		n.Continue()
-		errs = append(errs, n.SetClock(0), n.Start())
+		n.Unfreeze()
+		errs = append(errs, n.SetClockOffset(0), n.Start())
 	}
 	return errors.Join(append(errs, ctx.Err())...)
 }

@@ -46,15 +46,15 @@ type Node struct {
 // restartDelay is how long the supervisor waits before it restarts a node. The delay is shorter than in the systemd unit.
 const restartDelay = 200 * time.Millisecond
 
-// RaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
+// RetainedRaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
 // node that was down for a few seconds needs a full snapshot.
-const RaftLogBytes = 1 << 20
+const RetainedRaftLogBytes = 1 << 20
 
 // URL returns the address for clients.
 func (n *Node) URL() string { return "http://" + n.HTTP }
 
 // ConfigFile returns the path of the node's configuration file, which dcann cluster init wrote.
-func (n *Node) ConfigFile() string { return filepath.Join(n.fleet.InitDir(), n.Name, "node.yaml") }
+func (n *Node) ConfigFile() string { return filepath.Join(n.fleet.ClusterDir(), n.Name, "node.yaml") }
 
 func (n *Node) DataDir() string { return filepath.Join(n.dir, "data") }
 
@@ -191,8 +191,8 @@ func (n *Node) Freeze() bool {
 	return false
 }
 
-// Continue resumes the process after Freeze.
-func (n *Node) Continue() { n.signal(syscall.SIGCONT) }
+// Unfreeze resumes the process after Freeze.
+func (n *Node) Unfreeze() { n.signal(syscall.SIGCONT) }
 
 func (n *Node) signal(s syscall.Signal) bool {
 	n.mu.Lock()
@@ -211,7 +211,7 @@ func (n *Node) stopped() bool {
 		return false
 	}
 
-	fields, _ := n.process.Stat() // empty if the process has just exited
+	fields, _ := n.process.ProcStatFields() // empty if the process has just exited
 	return len(fields) > 0 && fields[0] == "T"
 }
 

@@ -32,7 +32,7 @@ type loopback []string
 // newLoopback reserves the ports, so that they are still free when a node restarts.
 func newLoopback(s *sitetest.Site, nodes int) loopback {
 	found := make(loopback, 2*nodes)
-	host := testkit.LoopbackHost()
+	host := testkit.RandomLoopbackIP()
 	for i := range found {
 		found[i] = s.FreeAddressOn(host)
 	}
@@ -53,7 +53,7 @@ type namespaces struct {
 }
 
 func newNamespaces(t testing.TB, nodes int) *namespaces {
-	testkit.NeedRoot(t)
+	testkit.FailUnlessRoot(t)
 	n := &namespaces{prefix: fmt.Sprintf("dc%05x", rand.IntN(1<<20)), nodes: nodes}
 	taken, err := run("ip", "-o", "-4", "route", "show")
 	if err != nil {

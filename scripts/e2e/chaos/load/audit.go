@@ -19,10 +19,10 @@ import (
 // auditors is how many passports Audit checks concurrently.
 const auditors = 16
 
-// Audit runs after all faults are repaired. It checks that every node holds every acknowledged operation, and reports missing
+// CheckAcknowledgedWrites runs after all faults are repaired. It checks that every node holds every acknowledged operation, and reports missing
 // ones to Config.Violation. It also makes a final linearizable read of each passport at each node, and appends it to the
 // passport's history for history.Check. It returns an error if a node does not respond.
-func (l *Load) Audit(ctx context.Context, subjects []*history.PassportHistory) error {
+func (l *Load) CheckAcknowledgedWrites(ctx context.Context, subjects []*history.PassportHistory) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
 	for _, s := range subjects {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Counts is a snapshot of the clients' statistics. Its maps belong to the caller.
-type Counts struct {
+// Stats is a snapshot of the clients' statistics. Its maps belong to the caller.
+type Stats struct {
 	// Calls is the number of calls by kind (see CallKinds), and then by outcome.
 	Calls map[string]map[string]int
 	// Acknowledged is the number of writes that a node acknowledged.
@@ -23,7 +23,7 @@ type Counts struct {
 // counts collects what Counts reports. It is safe for concurrent use.
 type counts struct {
 	mu sync.Mutex
-	Counts
+	Stats
 	last time.Duration // time of the last acknowledgement
 }
 
@@ -65,10 +65,10 @@ func (c *counts) event(e *history.Event) {
 	}
 }
 
-func (c *counts) snapshot() Counts {
+func (c *counts) snapshot() Stats {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.Counts
+	s := c.Stats
 	s.Calls = map[string]map[string]int{}
 	for what, how := range c.Calls {
 		s.Calls[what] = maps.Clone(how)

@@ -236,7 +236,7 @@ func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
 		return c.submit(ctx, n, c.pending, e)
 	case !exists && dice < 70:
 		return c.submit(ctx, n, f.holder.create, e)
-	case exists && dice < 40 && seq+1 < MaxOperations:
+	case exists && dice < 40 && seq+1 < HourlyOperationQuota:
 		op, err := f.holder.update(head, seq)
 		if err != nil {
 			return err

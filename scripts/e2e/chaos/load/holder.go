@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// MaxOperations is a passport's hourly operation quota. The desks stay within it, so a quota error is always a bug.
-const MaxOperations = 10
+// HourlyOperationQuota is a passport's hourly operation quota. The desks stay within it, so a quota error is always a bug.
+const HourlyOperationQuota = 10
 
 // holder signs the operations of one passport. It is safe for concurrent use.
 type holder struct {

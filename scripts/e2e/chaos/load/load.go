@@ -82,8 +82,8 @@ func (l *Load) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Counts returns what the clients have done so far.
-func (l *Load) Counts() Counts { return l.count.snapshot() }
+// Stats returns what the clients have done so far.
+func (l *Load) Stats() Stats { return l.count.snapshot() }
 
 // A node is crowded if it has more than this many requests in flight. Clients then usually choose another node.
 const crowded = 12
@@ -123,7 +123,7 @@ func newPace(rate float64) *pace {
 }
 
 func (p *pace) run(ctx context.Context) {
-	timeutil.Every(ctx, p.every, func() {
+	timeutil.RunPeriodically(ctx, p.every, func() {
 		select {
 		case p.permit <- struct{}{}:
 		default:

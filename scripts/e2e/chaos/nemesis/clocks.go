@@ -23,11 +23,11 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 	defer l.claims.free(n)
 
 	l.config.Log.Info("wrong clock", "node", n.Name, "by", by, "starts", starts)
-	defer func() { err = errors.Join(err, n.SetClock(0)) }()
+	defer func() { err = errors.Join(err, n.SetClockOffset(0)) }()
 	if starts {
 		n.Kill()
 	}
-	if err := errors.Join(n.SetClock(by), n.Start()); err != nil {
+	if err := errors.Join(n.SetClockOffset(by), n.Start()); err != nil {
 		return err
 	}
 
@@ -38,7 +38,7 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 		l.reportWrongClock(n, by)
 	}
 
-	if err := n.SetClock(0); err != nil {
+	if err := n.SetClockOffset(0); err != nil {
 		return err
 	}
 	l.recovered(ctx, WrongClock, n)

@@ -12,9 +12,9 @@ import (
 func fullDisk(ctx context.Context, l *lane) (err error) {
 	left := int64(0)
 	if l.random.IntN(2) == 0 {
-		left = fleet.MinFree * 3 / 4
+		left = fleet.MinFreeDiskBytes * 3 / 4
 	}
-	n := l.fleet.Nodes()[l.random.IntN(fleet.Voters+1)]
+	n := l.fleet.Nodes()[l.random.IntN(fleet.VoterCount+1)]
 	if claimed := l.claims.voter(); claimed != nil && !n.Replica {
 		n = claimed // reuse the voter that another fault has claimed, to avoid waiting
 	}
@@ -24,13 +24,13 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 	defer l.claims.free(n)
 
 	l.config.Log.Info("full disk", "node", n.Name, "left", left)
-	defer func() { err = errors.Join(err, n.FreeDisk()) }()
+	defer func() { err = errors.Join(err, n.FreeDiskSpace()) }()
 	if err := n.FillDisk(left); err != nil {
 		return err
 	}
 	l.pause(ctx, 500, 1200)
 
-	if err := n.FreeDisk(); err != nil {
+	if err := n.FreeDiskSpace(); err != nil {
 		return err
 	}
 	l.recovered(ctx, FullDisk, n)
@@ -46,7 +46,7 @@ const (
 
 func slowDisk(ctx context.Context, l *lane) (err error) {
 	stalls := l.random.IntN(stallOneIn) == 0
-	n := l.fleet.Nodes()[l.random.IntN(fleet.Voters+1)]
+	n := l.fleet.Nodes()[l.random.IntN(fleet.VoterCount+1)]
 	defer func() { err = errors.Join(err, n.ThawDisk()) }()
 
 	if stalls {

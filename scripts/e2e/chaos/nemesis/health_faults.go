@@ -28,7 +28,7 @@ type Target struct {
 
 // HealthFaults lists all persistent faults.
 var HealthFaults = []HealthFault{
-	{Name: "low-disk", Begin: diskWith(fleet.MinFree * 3 / 4)},
+	{Name: "low-disk", Begin: diskWith(fleet.MinFreeDiskBytes * 3 / 4)},
 	{Name: "full-disk", Begin: diskWith(0)},
 	{Name: "read-only-disk", Begin: readOnlyDisk},
 	{Name: "slow-disk", Begin: crawlingDisk},
@@ -45,11 +45,11 @@ var HealthFaults = []HealthFault{
 }
 
 func diskWith(left int64) func(context.Context, Target) (func() error, error) {
-	return func(_ context.Context, p Target) (func() error, error) { return p.FreeDisk, p.FillDisk(left) }
+	return func(_ context.Context, p Target) (func() error, error) { return p.FreeDiskSpace, p.FillDisk(left) }
 }
 
 func readOnlyDisk(_ context.Context, p Target) (func() error, error) {
-	return func() error { return errors.Join(p.PowerCut(), p.Start()) }, p.FailDiskWrites()
+	return func() error { return errors.Join(p.CutPower(), p.Start()) }, p.FailDiskWrites()
 }
 
 func hungDisk(_ context.Context, p Target) (func() error, error) { return p.ThawDisk, p.FreezeDisk() }
@@ -87,7 +87,7 @@ func keepUp(every time.Duration, strike, undo func() error) (heal func() error) 
 
 func clockOff(by time.Duration) func(context.Context, Target) (func() error, error) {
 	return func(_ context.Context, p Target) (func() error, error) {
-		return func() error { return p.SetClock(0) }, p.SetClock(by)
+		return func() error { return p.SetClockOffset(0) }, p.SetClockOffset(by)
 	}
 }
 
@@ -109,7 +109,7 @@ func noKey(ctx context.Context, p Target) (func() error, error) {
 func misconfigure(ctx context.Context, p Target, file string, edit func([]byte) []byte) (func() error, error) {
 	undo, err := p.RestartWithEditedFile(file, edit)
 	if err == nil {
-		err = testkit.Poll(ctx, recoveryTimeout, testkit.Condition(p.Name+" is ready", func() bool { return p.Ready(ctx) }))
+		err = testkit.Poll(ctx, recoveryTimeout, testkit.ErrorUnless(p.Name+" is ready", func() bool { return p.Ready(ctx) }))
 	}
 	if err == nil && p.Leads {
 		ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
@@ -121,10 +121,10 @@ func misconfigure(ctx context.Context, p Target, file string, edit func([]byte) 
 
 func frozen(ctx context.Context, p Target) (func() error, error) {
 	heal := func() error {
-		p.Continue()
+		p.Unfreeze()
 		return nil
 	}
-	return heal, testkit.Poll(ctx, recoveryTimeout, testkit.Condition(p.Name+" is frozen", p.Freeze))
+	return heal, testkit.Poll(ctx, recoveryTimeout, testkit.ErrorUnless(p.Name+" is frozen", p.Freeze))
 }
 
 func cannotBeCalled(_ context.Context, p Target) (func() error, error) { return p.BlockPort() }

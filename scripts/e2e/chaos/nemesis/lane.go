@@ -23,7 +23,7 @@ type Kind string
 type Config struct {
 	Fleet *fleet.Fleet
 	Seed  uint64
-	Kinds []Kind // the kinds to choose from; default: SupportedKinds
+	Kinds []Kind // the kinds to choose from; default: SupportedFaultKinds
 	Log   *slog.Logger
 	// Acknowledged returns how many writes have been acknowledged so far.
 	Acknowledged func() int
@@ -62,8 +62,8 @@ type lane struct {
 // was no leader, or the run ended first.
 var errSkipped = errors.New("skipped")
 
-// Kinds returns all kinds, in the order of the summary.
-func Kinds() []Kind {
+// FaultKinds returns all kinds, in the order of the summary.
+func FaultKinds() []Kind {
 	var kinds []Kind
 	for _, lane := range lanes {
 		for _, f := range lane.faults {
@@ -73,8 +73,8 @@ func Kinds() []Kind {
 	return kinds
 }
 
-// SupportedKinds returns the kinds of fault that f supports.
-func SupportedKinds(f *fleet.Fleet) []Kind {
+// SupportedFaultKinds returns the kinds of fault that f supports.
+func SupportedFaultKinds(f *fleet.Fleet) []Kind {
 	var kinds []Kind
 	for _, lane := range lanes {
 		for _, fault := range lane.faults {
@@ -88,7 +88,7 @@ func SupportedKinds(f *fleet.Fleet) []Kind {
 
 func New(c Config) *Nemesis {
 	if c.Kinds == nil {
-		c.Kinds = SupportedKinds(c.Fleet)
+		c.Kinds = SupportedFaultKinds(c.Fleet)
 	}
 	return &Nemesis{config: c, fleet: c.Fleet, claims: newClaims(), done: map[Kind]int{}}
 }
@@ -120,9 +120,9 @@ func (n *Nemesis) InjectedCounts() map[Kind]int {
 	return maps.Clone(n.done)
 }
 
-// LimitPerKind limits how many times each kind of fault is injected. Once a kind reaches the limit, it stops competing with the
+// SetMaxFaultsPerKind limits how many times each kind of fault is injected. Once a kind reaches the limit, it stops competing with the
 // other kinds for nodes.
-func (n *Nemesis) LimitPerKind(times int) {
+func (n *Nemesis) SetMaxFaultsPerKind(times int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.goal = times
@@ -210,7 +210,7 @@ func (l *lane) either(ctx context.Context) (*fleet.Node, error) {
 
 // follower claims a voter that does not lead.
 func (l *lane) follower(ctx context.Context) (*fleet.Node, error) {
-	pick := l.random.IntN(fleet.Voters - 1)
+	pick := l.random.IntN(fleet.VoterCount - 1)
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return l.others(leader)[pick] })
 }
 

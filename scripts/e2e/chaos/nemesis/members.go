@@ -36,7 +36,7 @@ func members(ctx context.Context, l *lane) error {
 		return err
 	}
 
-	join := func(ctx context.Context, leader *fleet.Node) error { return leader.Join(ctx, n) }
+	join := func(ctx context.Context, leader *fleet.Node) error { return leader.AddMember(ctx, n) }
 	if l.insist(ctx, n.Name+" was removed and wiped, and cannot join again", join) {
 		l.recovered(ctx, RemoveAndRejoin, n)
 	}
@@ -106,13 +106,13 @@ func remove(ctx context.Context, leader, n *fleet.Node) error {
 }
 
 func transfer(ctx context.Context, l *lane) error {
-	pick := l.random.IntN(fleet.Voters)
+	pick := l.random.IntN(fleet.VoterCount)
 	leader, _ := l.fleet.Leader(ctx)
 	if leader == nil {
 		return errSkipped
 	}
 	var to *fleet.Node // nil: any voter
-	if pick < fleet.Voters-1 {
+	if pick < fleet.VoterCount-1 {
 		to = l.others(leader)[pick]
 	}
 

@@ -55,12 +55,12 @@ func stopFollower(ctx context.Context, l *lane) error {
 
 func (l *lane) freeze(ctx context.Context, kind Kind, n *fleet.Node, least, most int) error {
 	l.config.Log.Info("freeze", "node", n.Name)
-	defer n.Continue()
+	defer n.Unfreeze()
 	if !n.Freeze() {
 		return errSkipped
 	}
 	l.pause(ctx, least, most)
-	n.Continue()
+	n.Unfreeze()
 	l.recovered(ctx, kind)
 	return nil
 }
@@ -74,7 +74,7 @@ func powerCut(ctx context.Context, l *lane) error {
 	defer l.claims.free(n)
 
 	l.config.Log.Info("power cut", "node", n.Name)
-	if err := n.PowerCut(); err != nil {
+	if err := n.CutPower(); err != nil {
 		return err
 	}
 	l.pause(ctx, 0, 300)
@@ -105,7 +105,7 @@ func restartAll(ctx context.Context, l *lane) error {
 
 	for i, n := range nodes {
 		if cut {
-			errs[i] = n.PowerCut()
+			errs[i] = n.CutPower()
 		}
 		errs[i] = errors.Join(errs[i], n.Start())
 	}
@@ -119,7 +119,7 @@ func restartAll(ctx context.Context, l *lane) error {
 // stalledLog stops draining a voter's server log, usually the leader's. It claims no node, because the registry must keep
 // acknowledging writes meanwhile.
 func stalledLog(ctx context.Context, l *lane) error {
-	n := l.fleet.VoterNodes()[l.random.IntN(fleet.Voters)]
+	n := l.fleet.VoterNodes()[l.random.IntN(fleet.VoterCount)]
 	leads := l.random.IntN(2) == 0
 	if leader, _ := l.fleet.Leader(ctx); leads && leader != nil {
 		n = leader

@@ -20,7 +20,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 		return err
 	}
 	l.config.Log.Info("data kept", "node", n.Name)
-	err = errors.Join(n.SaveData(), n.Start())
+	err = errors.Join(n.SaveDataForRollback(), n.Start())
 	if err == nil {
 		l.recovered(ctx, RolledBack, n)
 	}

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the attestor server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "attestor", OrgSetting: "attestor", DefaultAddress: "127.0.0.1:7460", Grace: 10 * time.Second,
-	StorePattern: accountsFile, New: func() settings.Role { return orgrole.NewRequiringVerifiedKey(new(role)) }}
+	StorePattern: accountsFile, New: func() settings.Role { return orgrole.NewWithSigningKeyCheck(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -109,9 +109,9 @@ type role struct {
 func (r *role) Add(s *settings.Settings) {
 	r.Days = int(grant.MaxAttestationLife)
 	r.config.Provider.RequireVerified = true
-	settings.Bind(s.Flags, r)
-	settings.Bind(s.Flags, &r.config)
-	settings.Bind(s.Flags, &r.config.Provider)
+	settings.BindStructFlags(s.Flags, r)
+	settings.BindStructFlags(s.Flags, &r.config)
+	settings.BindStructFlags(s.Flags, &r.config.Provider)
 }
 
 func (r *role) Check(*settings.Settings) (err error) {
@@ -121,7 +121,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 	}
 
 	for _, typed := range r.Kinds {
-		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
+		kind, err := grant.ParseLinkKind(strings.ToLower(input.TrimSpaceAndQuotes(typed)))
 		if err != nil {
 			return errtag.Usagef("--kind: %v", err)
 		}
@@ -132,7 +132,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 	if r.Days < 1 || r.Days > int(grant.MaxAttestationLife) {
 		return errtag.Usagef("--days is %d: expected 1 to 90", r.Days)
 	}
-	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.Assurance))); err != nil {
+	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.TrimSpaceAndQuotes(r.Assurance))); err != nil {
 		return errtag.Usage(err)
 	}
 
@@ -152,7 +152,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 
 func (r *role) checkProvider() error {
 	p := &r.config.Provider
-	p.Issuer = input.Trim(p.Issuer)
+	p.Issuer = input.TrimSpaceAndQuotes(p.Issuer)
 	p.Names = map[string]string{}
 
 	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
@@ -215,7 +215,7 @@ func (r *role) readSecret() (string, error) {
 
 // webURL parses and validates a URL setting. The error omits the value, which may contain a password.
 func webURL(setting, typed string) (*url.URL, error) {
-	text := input.Trim(typed)
+	text := input.TrimSpaceAndQuotes(typed)
 	u, err := url.Parse(text)
 	plain := err == nil && u.Host != "" && u.User == nil
 	secure := plain && (u.Scheme == "https" || attest.IsLoopbackURL(text))
@@ -256,7 +256,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 	handler.Refresh(ctx) // refresh at once, so that a healthy start logs no warning
 
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.AccountLink, error) {
+	admin.Handle("POST "+pathRelease, adminrpc.JSONHandler(func(call *http.Request) ([]attestor.AccountLink, error) {
 		links, err := c.Accounts.Unlink(call.FormValue("who"))
 		if err == nil && links == nil {
 			err = registry.Errorf(registry.NotFound, "%.80q is not an account or passport that has an identity link at this attestor",
@@ -269,7 +269,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 	return &orgserver.AppHooks{Public: handler, Admin: admin, Run: server.AsJob(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.List {
 			return readiness.List{
-				readiness.Fail.Check("attesting", handler.NotReady()),
+				readiness.Fail.Check("attesting", handler.CheckReady()),
 				readiness.Warn.CheckFromMessages("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
 			}
 		}}, nil

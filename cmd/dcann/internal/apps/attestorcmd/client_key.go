@@ -27,7 +27,7 @@ func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
 		return key, nil
 	}
 
-	key, err := ring.ReadKey(file)
+	key, err := ring.ReadPrivateKey(file)
 	if err == nil {
 		text, err = key.PEM()
 	}

@@ -110,7 +110,7 @@ func askIfFew(ctx context.Context, a *program.Session, o *settings.AdminClient) 
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {
 		return false, err
 	}
-	yes, err := a.Ask(ctx, "Publish it all the same?")
+	yes, err := a.AskYesNo(ctx, "Publish it all the same?")
 	if err == nil && !yes {
 		err = errors.New("you said no, so nothing was published")
 	}
@@ -138,7 +138,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 				return err
 			}
 		}
-		var count coalition.CountResult
+		var count coalition.AnswerCountResult
 		if err := o.Call(ctx, http.MethodPost, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), nil, &count); err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 	})
 }
 
-func inWords(c *coalition.CountResult) string {
+func inWords(c *coalition.AnswerCountResult) string {
 	var parts []string
 	for _, o := range coalition.GrantOutcomes {
 		if n := c.Outcomes[o]; n > 0 || o == coalition.Counted {

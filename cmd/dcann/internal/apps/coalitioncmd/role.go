@@ -37,7 +37,7 @@ import (
 
 // Kind describes the coalition server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddress: "127.0.0.1:7470", Grace: 10 * time.Second,
-	StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewRequiringVerifiedKey(new(role)) }}
+	StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewWithSigningKeyCheck(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
@@ -60,8 +60,8 @@ type role struct {
 
 func (r *role) Add(s *settings.Settings) {
 	r.Tags = []string{"compare"}
-	settings.Bind(s.Flags, r)
-	settings.Bind(s.Flags, &r.config)
+	settings.BindStructFlags(s.Flags, r)
+	settings.BindStructFlags(s.Flags, &r.config)
 }
 
 func (r *role) Check(*settings.Settings) (err error) {
@@ -103,7 +103,7 @@ func (r *role) Load(*settings.Settings) error {
 	if err != nil {
 		return fmt.Errorf("--questions %s: %w", r.Questions, err)
 	}
-	return coalition.CheckOffer(r.config.Listing, r.config.Questions)
+	return coalition.ValidateListing(r.config.Listing, r.config.Questions)
 }
 
 // parseQuestions wraps compare.ParseQuestions, so that the error for a mistyped JSON member includes its line number.
@@ -151,16 +151,16 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 		return nil, errors.Join(err, rows.Close())
 	}
 
-	env.Metrics.MustRegister(metric.Func(func(s metric.Scrape) { collect(s, c.Status()) }))
+	env.Metrics.MustRegister(metric.CollectorFunc(func(s metric.Scrape) { collect(s, c.Status()) }))
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathStatus, adminrpc.Handle(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
-	admin.Handle("POST "+pathPoll, adminrpc.Handle(func(r *http.Request) (coalition.Status, error) {
+	admin.Handle("POST "+pathStatus, adminrpc.JSONHandler(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
+	admin.Handle("POST "+pathPoll, adminrpc.JSONHandler(func(r *http.Request) (coalition.Status, error) {
 		err := c.PollNow(r.Context())
 		return c.Status(), err
 	}))
-	admin.Handle("POST "+pathPublish, adminrpc.Handle(func(r *http.Request) (*coalition.CountResult, error) {
+	admin.Handle("POST "+pathPublish, adminrpc.JSONHandler(func(r *http.Request) (*coalition.AnswerCountResult, error) {
 		httpservice.AddLogAttrs(r, "partial", r.FormValue("partial"))
-		return c.PublishNow(r.Context(), r.FormValue("partial") == "true")
+		return c.PublishTableNow(r.Context(), r.FormValue("partial") == "true")
 	}))
 
 	return &orgserver.AppHooks{Public: c.Handler(), Admin: admin, Run: server.AsJob(c.Run),

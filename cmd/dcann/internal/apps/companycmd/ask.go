@@ -33,7 +33,7 @@ func (r *askFlags) add(f *pflag.FlagSet) {
 	r.flags = f
 	f.StringVar(&r.Purpose, "purpose", "", "why you need the data, such as ServicePersonalisation")
 	f.StringSliceVar(&r.Class, "class", nil, "data classes, such as PurchasesAndSpendingHabit")
-	r.shapes.Add(f, "limit to records of these shapes, such as purchase; adds their classes to --class")
+	r.shapes.AddTo(f, "limit to records of these shapes, such as purchase; adds their classes to --class")
 	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both; add subscribe to read for change notifications")
 	f.StringArrayVar(&r.links, "link", nil, "`KIND[:CLAIM,…]`: request an identity link, such as mobile:phone_number; once per kind")
 	f.StringVar(&r.assurance, "assurance", "", "minimum assurance level of a link: low, substantial or high (default: any)")
@@ -108,7 +108,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 		return ask, errtag.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
 	case f.Changed("pay"):
 		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.NormaliseAmount(pay[0]),
-			Currency: strings.ToUpper(input.Trim(pay[1])), Per: input.NormaliseDays(strings.ToLower(pay[2]))}
+			Currency: strings.ToUpper(input.TrimSpaceAndQuotes(pay[1])), Per: input.NormaliseDays(strings.ToLower(pay[2]))}
 	case f.Changed("discount"):
 		ask.Consideration = &grant.Consideration{Kind: "discount", Percent: r.discount}
 	}

@@ -26,7 +26,7 @@ type companyOptions struct {
 
 func (a *companyOptions) addKeyFlags(c *cobra.Command) {
 	c.Flags().StringVar(&a.keyFile, "key", "", "signing key file; must be listed in the company's record")
-	a.session.Zone.Add(c.Flags())
+	a.session.Zone.AddTo(c.Flags())
 }
 
 // addVaultFlags adds the flags that a command needs to contact a vault, and returns c. c.RunE must already be set.

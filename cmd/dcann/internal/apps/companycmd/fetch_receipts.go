@@ -85,7 +85,7 @@ func printReceipt(s *program.Session, r company.Receipt) error {
 
 	event := string(r.Event)
 	if r.Event == grant.EventRestored {
-		event += ": " + render.RestoredReceiptNote
+		event += ": " + render.VaultRestoreNote
 	}
 	return program.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
 		text.PrefixIfSet(" ", r.Path), text.PrefixIfSet("/", r.File), text.PrefixIfSet(" by ", string(r.Successor)),

@@ -81,7 +81,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
 		o, err := shop.Offer(ctx, tidyListing(l), opts.valid)
 		if err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
 		return editOffers(s, opts.file, func(f *offers.File) error { return f.Put(o, s.Now()) })
 	})
@@ -89,7 +89,9 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 
 // tidyListing normalises the case and the spaces of the id, the title and the tags, and drops repeated tags.
 func tidyListing(l grant.Listing) grant.Listing {
-	label := func(typed string) string { return strings.Join(strings.Fields(names.Fold(input.Trim(typed))), "-") }
+	label := func(typed string) string {
+		return strings.Join(strings.Fields(names.Fold(input.TrimSpaceAndQuotes(typed))), "-")
+	}
 	l.ID = label(l.ID)
 	l.Title = names.Normalize(strings.Join(strings.Fields(l.Title), " "))
 

@@ -35,7 +35,7 @@ validates each line. If a wallet would skip an offer, the command says why, and 
 	c.Flags().StringVar(&opts.file, "file", "", "validate this `file` instead of the published one")
 	c.Flags().BoolVar(&opts.private, "allow-private", false,
 		"allow domains at private or loopback addresses, which wallet hosts never do")
-	s.Zone.Add(c.Flags())
+	s.Zone.AddTo(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.company = args[0]
 		return runOfferCheck(c.Context(), opts)

@@ -101,7 +101,7 @@ func runRequest(ctx context.Context, opts *requestOptions) error {
 	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
 		request, err := shop.Request(ctx, ask, opts.valid)
 		if err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
 		return showRequest(s, request, opts.walletURL)
 	})

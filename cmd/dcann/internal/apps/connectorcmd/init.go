@@ -72,8 +72,8 @@ If the company is already registered, pass --company and --sign-key instead of -
 	f.StringVar(&o.name, "name", "", "the company's legal name")
 	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+orginit.RotationKeyFile+")")
 	o.first.add(f)
-	a.Zone.Add(f)
-	c.RunE = func(c *cobra.Command, _ []string) error { return program.ConfigError(o.run(c.Context())) }
+	a.Zone.AddTo(f)
+	c.RunE = func(c *cobra.Command, _ []string) error { return program.ClassifyConfigError(o.run(c.Context())) }
 	cli.RequireFlags(c, "dir")
 	return c
 }
@@ -133,7 +133,7 @@ func (o *initOptions) run(ctx context.Context) error {
 
 // read parses and validates the settings in text, in the same way as the connector. id is empty if they name no company yet.
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
-	s := Kind.ShareFlags(o.session, nil)
+	s := Kind.AddFlagsToSubcommand(o.session, nil)
 	r := roleOf(s)
 	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
 		return "", none, err
@@ -168,7 +168,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 	classes := map[string][]string{}
 	for name := range s.Scopes {
-		ask, err := s.Scopes.Merge([]string{name}, time.Now())
+		ask, err := s.Scopes.BuildGrantRequest([]string{name}, time.Now())
 		if err != nil {
 			return nil, err
 		}

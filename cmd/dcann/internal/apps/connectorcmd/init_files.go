@@ -100,14 +100,14 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 		return nil, err
 	}
 	if s.Company == "" {
-		if err := errors.Join(orginit.MakeKey(o.rotation), orginit.MakeKey(o.path(orginit.SigningKeyFile))); err != nil {
+		if err := errors.Join(orginit.CreateKeyIfMissing(o.rotation), orginit.CreateKeyIfMissing(o.path(orginit.SigningKeyFile))); err != nil {
 			return nil, err
 		}
 	}
 	if s.BackupRecipient, err = o.dir.MakeBackupKey(ctx, registry.ID(s.Company)); err != nil {
 		return nil, err
 	}
-	return orginit.Render(settingsTemplate, s)
+	return orginit.RenderConfigTemplate(settingsTemplate, s)
 }
 
 // BehindProxy reports whether browsers reach the connector through a reverse proxy, as they do in production.
@@ -115,7 +115,7 @@ func (s firstSettings) BehindProxy() bool { return strings.HasPrefix(s.URL, "htt
 
 // derive validates the flags, and computes the remaining fields from them.
 func (s *firstSettings) derive() (err error) {
-	s.URL = strings.TrimSuffix(input.Trim(s.URL), "/")
+	s.URL = strings.TrimSuffix(input.TrimSpaceAndQuotes(s.URL), "/")
 	s.HTTP = Kind.DefaultAddress
 	s.Shapes = datedScopes
 	s.Wallets = map[string]string{}
@@ -143,7 +143,7 @@ func (s *firstSettings) derive() (err error) {
 	}
 
 	for _, typed := range s.wallets {
-		u, err := url.Parse(input.Trim(typed))
+		u, err := url.Parse(input.TrimSpaceAndQuotes(typed))
 		if err != nil || u.Host == "" {
 			return errtag.Usagef("--wallet-url %q: expected https://host/", typed)
 		}

@@ -18,7 +18,7 @@ const pathRotateKeys = "/v1/rotate-keys"
 
 // serveRotateKeys returns the admin socket handler that replaces the login keys.
 func serveRotateKeys(p *login.Provider) http.Handler {
-	return adminrpc.Handle(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
+	return adminrpc.JSONHandler(func(r *http.Request) (struct{}, error) { return struct{}{}, p.RotateKeys(r.Context()) })
 }
 
 func newRotateKeysCommand(a *program.Session) *cobra.Command {

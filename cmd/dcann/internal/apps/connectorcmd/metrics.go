@@ -11,7 +11,7 @@ import (
 )
 
 // metrics reports the connector's statistics as Prometheus metrics (docs/reference/metrics.md).
-func metrics(c *connector.Connector) metric.Func {
+func metrics(c *connector.Connector) metric.CollectorFunc {
 	return func(s metric.Scrape) {
 		l := c.Login.Stats()
 		s.Counter("dcann_connector_logins_begun_total", "Logins whose page was shown.", l.Begun)
@@ -37,7 +37,7 @@ func metrics(c *connector.Connector) metric.Func {
 				float64(w.Pending), "application", id)
 			s.Gauge("dcann_connector_webhook_oldest_seconds", "Age of the oldest of these events.", w.Oldest.Seconds(), "application", id)
 			s.Gauge("dcann_connector_webhook_failing", "1 while an event has failed for five minutes or more.",
-				metric.OneIf(w.Failing), "application", id)
+				metric.BoolToFloat(w.Failing), "application", id)
 		}
 	}
 }

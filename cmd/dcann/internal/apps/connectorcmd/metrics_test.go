@@ -32,7 +32,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		shop := w.Company(nil)
 		alice := w.Passport()
 		var repaired atomic.Bool
-		receiver := w.Server(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		receiver := w.StartServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if !repaired.Load() {
 				w.WriteHeader(http.StatusGone)
 			}

@@ -42,7 +42,7 @@ delete them again. The login keys are new, so logins in progress must start agai
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
-	s := Kind.ShareFlags(a, c, "config", "data", "store")
+	s := Kind.AddFlagsToSubcommand(a, c, "config", "data", "store")
 	o := new(backupflags.Restore)
 	o.AddTo(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -84,7 +84,7 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 
 	done, err := restore(ctx, s, backup)
 	if err != nil {
-		return program.ConfigError(backup.Cause(err))
+		return program.ClassifyConfigError(backup.Cause(err))
 	}
 
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
@@ -120,7 +120,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
 
-	contacts, err := customers.ListOutboundServers(ctx, rows)
+	contacts, err := customers.ListServersToContact(ctx, rows)
 	if err != nil {
 		a.Say("WARNING: cannot tell which webhooks and vaults the connector will call: %v", err)
 		return
@@ -177,7 +177,7 @@ func runTestRestore(ctx context.Context, dir string, backup *backups.Reader) (no
 
 	restored, err := connector.Restore(ctx, backup, rows)
 	if err != nil {
-		return none, program.ConfigError(backup.Cause(err))
+		return none, program.ClassifyConfigError(backup.Cause(err))
 	}
 	counts, err := customers.Verify(ctx, rows)
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 const rowsFile = "connector.db"
 
 func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHooks, err error) {
-	settings.SetDefaultLog(login.NewRateLimitedLogger(env.Log)) // zitadel/oidc logs each rejection to the default logger
+	settings.SetDefaultLogger(login.NewRateLimitedLogger(env.Log)) // zitadel/oidc logs each rejection to the default logger
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
@@ -64,12 +64,12 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHook
 	}
 
 	env.Metrics.MustRegister(metrics(c))
-	lastBackup := env.OpenLastBackupRecord()
+	lastBackup := env.OpenLastBackupTimestamp()
 	check := r.newRollbackCheck(ctx, env, config.Rows, lastBackup)
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config, check))
-	admin.Handle("POST "+pathBackup+lastbackup.RollbackCheckPath, adminrpc.Handle(check.serveCompare))
-	admin.Handle("POST "+pathBackupName, adminrpc.Handle(check.serveName))
+	admin.Handle("POST "+pathBackup+lastbackup.RollbackCheckPath, adminrpc.JSONHandler(check.serveCompare))
+	admin.Handle("POST "+pathBackupName, adminrpc.JSONHandler(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	api := env.Drain.Handler(httpservice.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
@@ -86,7 +86,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHook
 				return nil
 			})
 			all.Go(func() error {
-				return httpservice.ServeUntil(ctx, httpservice.HTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
+				return httpservice.ServeUntil(ctx, httpservice.NewHTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
 			})
 			return all.Wait()
 		},
@@ -106,5 +106,5 @@ func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)
 	}
-	return orgrole.OpenRows(ctx, store, path)
+	return orgrole.OpenRowStore(ctx, store, path)
 }

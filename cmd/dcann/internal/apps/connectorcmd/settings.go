@@ -45,9 +45,9 @@ func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	s.Forecast = r.forecast
 	r.settings.Poll = updates.DefaultPollInterval
-	settings.Bind(f, &r.settings)
+	settings.BindStructFlags(f, &r.settings)
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
-	settings.Annotate(f, settings.ListenAddressAnnotation, "api")
+	settings.AnnotateFlags(f, settings.ListenAddressAnnotation, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")
@@ -63,7 +63,7 @@ func (r *role) Add(s *settings.Settings) {
 }
 
 func (r *role) Check(s *settings.Settings) error {
-	r.settings.URL = strings.TrimSuffix(input.Trim(r.settings.URL), "/")
+	r.settings.URL = strings.TrimSuffix(input.TrimSpaceAndQuotes(r.settings.URL), "/")
 	if _, _, err := net.SplitHostPort(r.api); err != nil {
 		return fmt.Errorf("--api is %q: expected host:port", r.api)
 	}
@@ -74,7 +74,7 @@ func (r *role) Check(s *settings.Settings) error {
 	if lastbackup.InFuture(r.acceptLoss, time.Now()) {
 		return errors.New("the time in --accept-loss is in the future: expected the value that the connector's error gives")
 	}
-	return cmp.Or(s.Require("url"), settingtag.Validate(r.settings))
+	return cmp.Or(s.RequireNonEmpty("url"), settingtag.Validate(r.settings))
 }
 
 func (r *role) Load(s *settings.Settings) error {
@@ -122,7 +122,7 @@ func (r *role) addScope(e settings.YAMLEntry) error {
 	months := f.Int("months", 0, "")
 	f.Lookup("since").Hidden = true
 	f.Lookup("redirect-uri").Hidden = true
-	settings.Annotate(f, settings.IsPath, "terms-file")
+	settings.AnnotateFlags(f, settings.IsPath, "terms-file")
 	if err := e.Apply(f); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (r *role) addApplication(e settings.YAMLEntry) error {
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")
-	settings.Annotate(f, settings.IsPath, name+"-file")
+	settings.AnnotateFlags(f, settings.IsPath, name+"-file")
 
 	return func() ([]string, error) {
 		if *file != "" && *text != "" {
@@ -245,7 +245,7 @@ func (r *role) addWallet(e settings.YAMLEntry) error {
 	if err != nil || len(urls) != 1 {
 		return fmt.Errorf("expected one URL after the wallet's name (line %d)", e.Line)
 	}
-	r.settings.Wallets = append(r.settings.Wallets, login.Wallet{Name: e.Name, URL: input.Trim(urls[0])})
+	r.settings.Wallets = append(r.settings.Wallets, login.Wallet{Name: e.Name, URL: input.TrimSpaceAndQuotes(urls[0])})
 	return nil
 }
 
@@ -261,7 +261,7 @@ func (r *role) addOffer(e settings.YAMLEntry) (err error) {
 		return err
 	}
 
-	if o.Ask, err = r.settings.Scopes.Merge(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
+	if o.Ask, err = r.settings.Scopes.BuildGrantRequest(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
 		return err
 	}
 	o.ID = e.Name

@@ -28,7 +28,7 @@ Because it checks nothing, it listens only on loopback.`,
 		if !attest.IsLoopbackURL("http://" + *address) {
 			return errtag.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
 		}
-		issuer, err := demo.ServeFakeLogin(c.Context(), *address)
+		issuer, err := demo.ServeFakeIdentityProvider(c.Context(), *address)
 		if err != nil {
 			return errtag.Usage(err)
 		}

@@ -35,7 +35,7 @@ upstream's failure names the request and the expected response. The exit code is
 		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
-	s := Kind.ShareFlags(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
+	s := Kind.AddFlagsToSubcommand(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
 		"upstream-auth-file")
 	stores := &roleOf(s).stores
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -85,9 +85,9 @@ func (r *report) add(server, test, note string, err error) {
 	*r = append(*r, f)
 }
 
-// addSettings adds a finding about the configuration of the store's server, if the store implements storage.Checker.
+// addSettings adds a finding about the configuration of the store's server, if the store implements storage.HealthChecker.
 func (r *report) addSettings(ctx context.Context, server string, store any) {
-	if checker, ok := store.(storage.Checker); ok {
+	if checker, ok := store.(storage.HealthChecker); ok {
 		warnings, err := checker.Check(ctx)
 		r.add(server, "settings", strings.Join(warnings, "; "), err)
 	}
@@ -108,7 +108,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 
 	var err error
 	if s.store != "" {
-		if open.rows, err = orgrole.OpenRows(ctx, s.store, ""); err == nil {
+		if open.rows, err = orgrole.OpenRowStore(ctx, s.store, ""); err == nil {
 			err = tryRows(ctx, open.rows)
 		}
 		r.add("store", "write and read", "", err)

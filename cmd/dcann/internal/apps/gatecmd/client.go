@@ -28,19 +28,19 @@ func newOperator(a *program.Session, o *settings.AdminClient) *operator {
 // send sends a request and returns the streamed response, which the caller must close.
 func (o *operator) send(ctx context.Context, path string, in admin.Request) (*adminrpc.Response, error) {
 	res, err := o.client.Stream(ctx, http.MethodPost, path, in)
-	return res, program.ConfigError(err)
+	return res, program.ClassifyConfigError(err)
 }
 
 // call sends a request, limited by --timeout, and decodes the response into out, which may be nil.
 func (o *operator) call(ctx context.Context, path string, in admin.Request, out any) error {
 	limited := o.client
 	limited.Timeout = o.Timeout
-	return program.ConfigError(limited.Call(ctx, http.MethodPost, path, in, out))
+	return program.ClassifyConfigError(limited.Call(ctx, http.MethodPost, path, in, out))
 }
 
 // longCall is like call, but waits for as long as the gate is alive.
 func (o *operator) longCall(ctx context.Context, path string, in admin.Request, out any) error {
-	return program.ConfigError(o.client.Call(ctx, http.MethodPost, path, in, out))
+	return program.ClassifyConfigError(o.client.Call(ctx, http.MethodPost, path, in, out))
 }
 
 // readArray calls fn for each element of a JSON array as it arrives.

@@ -64,7 +64,7 @@ var customerColumns = []string{"passport", "label", "plan", "status", "since", "
 func customerCells(c gate.Customer, u gate.Usage) []string {
 	n := func(v int64) string { return strconv.FormatInt(v, 10) }
 	stored := func(v int64) string { return ifCounted(c.Uncounted, n(v)) }
-	return []string{string(c.Passport), c.Label, c.Plan, c.StatusIn(u.Month), date(c.Since),
+	return []string{string(c.Passport), c.Label, c.Plan, c.BillingStatusInMonth(u.Month), date(c.Since),
 		unlessZero(c.QuotaBytes), unlessZero(c.QuotaFiles),
 		n(c.Places), n(c.Grants), stored(c.Files), stored(c.Bytes), stored(c.DeletedBytes),
 		u.Month, stored(u.Peak), n(u.Sent), n(u.Received)}
@@ -122,7 +122,7 @@ to 100 per second. With --retry, the listing resumes after a gate restart.`,
 // fetchCustomers returns either the complete customer list or an error, so that nobody bills from a partial list. A long list
 // takes over an hour, so if the response breaks off after some customers, fetchCustomers requests the rest.
 func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Customer, error) {
-	progress := o.Progress("customers")
+	progress := o.NewProgress("customers")
 	defer progress.End()
 
 	all := []gate.Customer{}
@@ -212,7 +212,7 @@ func showCustomer(a *program.Session, c gate.Customer) error {
 		return writeCSV(a, csv)
 	}
 	return a.Show(customerForJSON(c), func(w io.Writer) {
-		program.PrintLabelled(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
+		program.PrintLabelledRows(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
 			{"plan", c.Plan}, {"status", describeStatus(c)}, {"since", date(c.Since)},
 			{"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
 		}, func(row []string) bool { return row[1] == "" }))

@@ -202,7 +202,7 @@ type accountList struct {
 // customer.
 func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList, error) {
 	byNameOnly := func(string) bool { return false }
-	t, err := table.Open(in, table.Column{What: "accounts", Matches: byNameOnly, Flag: "--column", FlagValue: opts.column})
+	t, err := table.Open(in, table.ColumnSpec{What: "accounts", Matches: byNameOnly, Flag: "--column", FlagValue: opts.column})
 	if err != nil {
 		return nil, err
 	}
@@ -212,7 +212,7 @@ func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList,
 
 	l := &accountList{table: t, opts: opts, columns: map[string]int{}}
 	for _, name := range []string{"folder", "class", "strand", "plan", "quota"} {
-		isNamed := func(cell string) bool { return strings.EqualFold(input.Trim(cell), name) }
+		isNamed := func(cell string) bool { return strings.EqualFold(input.TrimSpaceAndQuotes(cell), name) }
 		at := slices.IndexFunc(t.Header.Cells, isNamed)
 		if slices.ContainsFunc(t.Header.Cells[at+1:], isNamed) {
 			return nil, fmt.Errorf("several columns are named %q: rename all but one", name)
@@ -364,8 +364,8 @@ func (a *account) merge(next account) {
 		a.Problem = "the account is repeated: remove one row"
 	case next.Request.Profile != a.Request.Profile:
 		a.Problem = "the account's rows differ in plan or quota: give each the same"
-	case len(a.Request.Folders) == gate.MaxInvitedFolders:
-		a.Problem = fmt.Sprintf("an account can have at most %d folders", gate.MaxInvitedFolders)
+	case len(a.Request.Folders) == gate.MaxFoldersPerInvitation:
+		a.Problem = fmt.Sprintf("an account can have at most %d folders", gate.MaxFoldersPerInvitation)
 	default:
 		a.Request.Folders = append(a.Request.Folders, next.Request.Folders...)
 	}

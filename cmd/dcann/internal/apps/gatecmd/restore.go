@@ -40,7 +40,7 @@ type restoreOptions struct {
 	noChanges bool
 	accepted  time.Time
 
-	plan *gatebackups.Plan
+	plan *gatebackups.RestorePlan
 }
 
 func newRestoreCommand(a *program.Session) *cobra.Command {
@@ -76,7 +76,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
-	s := Kind.ShareFlags(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
+	s := Kind.AddFlagsToSubcommand(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
 	o := &restoreOptions{settings: s, role: roleOf(s)}
 	o.AllowSingleBackupPlan = true
@@ -104,7 +104,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	data := o.settings.Service.Data
 	stores := &o.role.stores
-	o.plan, err = gatebackups.NewPlan(ctx, &o.RestoreSelector, gatebackups.Options{Provider: providerIn(o.settings), Replay: o.replay,
+	o.plan, err = gatebackups.NewRestorePlan(ctx, &o.RestoreSelector, gatebackups.Options{Provider: providerIn(o.settings), Replay: o.replay,
 		AcceptedCopyTime: o.accepted,
 		ServedTimelines:  servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, IsTestRestore: o.IsTestRestore,
 		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.IsTestRestore && data == ""})
@@ -124,7 +124,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			// Use the default stores, which are all under dir, and ignore the gate's store settings.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {
-				return backups.TestRestoreResult{}, program.ConfigError(backup.Cause(err))
+				return backups.TestRestoreResult{}, program.ClassifyConfigError(backup.Cause(err))
 			}
 
 			found := o.findings(a, done)
@@ -142,7 +142,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	}
 	done, err := o.restore(ctx, backup, stores, data)
 	if err != nil {
-		return program.ConfigError(backup.Cause(err))
+		return program.ClassifyConfigError(backup.Cause(err))
 	}
 
 	lastbackup.EndTimeline(data)
@@ -183,7 +183,7 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	withoutJournals := *o
-	withoutJournals.plan = new(gatebackups.Plan)
+	withoutJournals.plan = new(gatebackups.RestorePlan)
 	done, err := withoutJournals.restore(ctx, backup, new(storeSettings), dir)
 	if err != nil {
 		return backup.Cause(err)
@@ -237,9 +237,9 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 }
 
 // restore restores backup into stores, and replays the journals of o.plan.
-func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.Restored, err error) {
+func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.RestoreResult, err error) {
 	if err := stores.loadUpstream(data); err != nil {
-		return gate.Restored{}, err
+		return gate.RestoreResult{}, err
 	}
 
 	options := gate.RestoreOptions{TempDir: data, IsTestRestore: o.IsTestRestore}
@@ -247,23 +247,23 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 
 	lock, err := httpservice.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
 	if err != nil {
-		return gate.Restored{}, err
+		return gate.RestoreResult{}, err
 	}
 	defer lock.Release()
 	to, err := stores.open(ctx, data)
 	if err != nil {
-		return gate.Restored{}, err
+		return gate.RestoreResult{}, err
 	}
 	defer func() { err = errors.Join(err, to.close()) }()
 
 	if o.migrate {
-		return gate.Migrate(ctx, backup, to.rows, to.blobs, o.role.revocationsPath(o.settings))
+		return gate.MigrateFromBackup(ctx, backup, to.rows, to.blobs, o.role.revocationsPath(o.settings))
 	}
 	return gate.Restore(ctx, backup, to.rows, to.blobs, options)
 }
 
 // warn prints what the restored gate lacks, and what its operator must still do.
-func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
+func (o *restoreOptions) warn(a *program.Session, done gate.RestoreResult) {
 	if done.Paused > 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so %d grants are paused until their holders "+
 			"confirm them. Any deletions, removals and blocks in its lost entries are undone", done.Paused)
@@ -293,17 +293,17 @@ func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 }
 
 // lackedJournal reports whether any journal that the restore needed was missing, truncated, or only available as a copy.
-func lackedJournal(done gate.Restored) bool {
-	for _, j := range done.Journals() {
+func lackedJournal(done gate.RestoreResult) bool {
+	for _, j := range done.JournalReports() {
 		if j.State == gate.JournalCopy || j.State == gate.JournalShort || j.State == gate.JournalMissing {
 			return true
 		}
 	}
-	return len(done.Journals()) == 0
+	return len(done.JournalReports()) == 0
 }
 
 // findings summarises a test restore, and warns about anything that it could not check.
-func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backups.TestRestoreResult {
+func (o *restoreOptions) findings(a *program.Session, done gate.RestoreResult) backups.TestRestoreResult {
 	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so a restore would pause %d grants, "+
 			"and undo later deletions", done.Paused)
@@ -329,12 +329,12 @@ func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backup
 }
 
 // journalPoints returns the recovery point of each journal that the restore needs, except for live journals.
-func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.RecoveryPoint) {
-	if len(done.Journals()) == 0 && len(o.plan.Journals) == 0 {
+func (o *restoreOptions) journalPoints(done gate.RestoreResult) (points []backups.RecoveryPoint) {
+	if len(done.JournalReports()) == 0 && len(o.plan.Journals) == 0 {
 		return []backups.RecoveryPoint{{DataName: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge}}
 	}
 
-	for _, j := range done.Journals() {
+	for _, j := range done.JournalReports() {
 		point := backups.RecoveryPoint{DataName: "the journal " + j.ID, MaxAge: backups.MaxIncrementalAge}
 		i := slices.IndexFunc(o.plan.Copies, func(c gatebackups.JournalCopy) bool { return c.ID == j.ID })
 
@@ -351,10 +351,10 @@ func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.Rec
 
 // explainPause lists the missing or truncated journals that made the restore pause all grants, and explains how to avoid the
 // pause.
-func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
+func (o *restoreOptions) explainPause(a *program.Session, done gate.RestoreResult) {
 	var unaccepted []gatebackups.JournalCopy
-	missing := len(done.Journals()) == 0
-	for _, j := range done.Journals() {
+	missing := len(done.JournalReports()) == 0
+	for _, j := range done.JournalReports() {
 		switch j.State {
 		case gate.JournalCopy:
 			copies := o.plan.AllJournalCopies()

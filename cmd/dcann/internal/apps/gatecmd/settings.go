@@ -31,14 +31,14 @@ func (r *role) Add(s *settings.Settings) {
 	r.stores.add(f)
 	r.follow.Add(f)
 	s.Forecast = r.forecast
-	settings.Bind(f, r)
-	settings.Bind(f, &r.config)
+	settings.BindStructFlags(f, r)
+	settings.BindStructFlags(f, &r.config)
 	f.StringVar(&r.revocations, "revocations", "",
 		"journal file of revocations, deletions and blocks; best on another disk than --data "+
 			"(default DATA/"+revocationsFile+", which a new gate accepts only in a test country)")
 	f.Var(&r.acceptLoss, "accept-loss",
 		"start once although data is lost; the gate's error gives the value, such as 2026-07-01T12:00:00Z/journal+files")
-	settings.Annotate(f, settings.IsPath, "revocations")
+	settings.AnnotateFlags(f, settings.IsPath, "revocations")
 }
 
 // lossFlag is the value of --accept-loss, in the form TIME or TIME/PART+PART. TIME is in RFC 3339 format, and each PART names a

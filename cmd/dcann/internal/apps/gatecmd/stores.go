@@ -44,11 +44,11 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 			"(default DATA/"+rowsFile+")")
 	f.StringVar(&s.bucket, "bucket", "",
 		"s3://BUCKET[/PREFIX] for the files, with keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default DATA/"+filesDir+")")
-	settings.Bind(f, &s.bucketOptions)
+	settings.BindStructFlags(f, &s.bucketOptions)
 	f.StringVar(&s.upstream, "upstream", "", "URL of an existing vault that stores the files: WebDAV, Solid or another HTTP store")
 	f.StringVar(&s.upstreamAuth, "upstream-auth-file", "",
 		"file with the gate's Authorization header for --upstream, such as: Bearer …")
-	settings.Annotate(f, settings.IsPath, "upstream-auth-file")
+	settings.AnnotateFlags(f, settings.IsPath, "upstream-auth-file")
 }
 
 func (s *storeSettings) check() error {
@@ -63,8 +63,8 @@ func (s *storeSettings) check() error {
 	return nil
 }
 
-// CheckUpstream validates the "upstream" and "upstream-auth-file" settings, as a gate with this data directory would.
-func CheckUpstream(url, authFile, data string) error {
+// ValidateUpstreamSettings validates the "upstream" and "upstream-auth-file" settings, as a gate with this data directory would.
+func ValidateUpstreamSettings(url, authFile, data string) error {
 	s := storeSettings{upstream: url, upstreamAuth: authFile}
 	return cmp.Or(s.check(), s.loadUpstream(data))
 }
@@ -81,7 +81,7 @@ func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) 
 	open := new(stores)
 	err := s.openFiles(ctx, data, open)
 	if err == nil {
-		open.rows, err = orgrole.OpenRows(ctx, s.store, filepath.Join(data, rowsFile))
+		open.rows, err = orgrole.OpenRowStore(ctx, s.store, filepath.Join(data, rowsFile))
 	}
 	if err != nil {
 		return nil, errors.Join(err, open.close())

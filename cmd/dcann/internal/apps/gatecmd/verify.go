@@ -11,7 +11,7 @@ import (
 )
 
 // verify checks a backup by restoring it into stores that discard everything.
-func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
+func verify(ctx context.Context, backup io.Reader) (gate.RestoreResult, error) {
 	got, err := gate.Restore(ctx, backup, storage.NopStore{}, noBlobs{}, gate.RestoreOptions{})
 	if err == nil {
 		_, err = io.Copy(io.Discard, backup)
@@ -20,7 +20,7 @@ func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
 }
 
 // verdict summarises the verification of a complete backup: "verified", or a warning.
-func verdict(r gate.Restored) string {
+func verdict(r gate.RestoreResult) string {
 	if r.Customers == 0 {
 		return "WARNING: the backup has no customers. If you have some, keep your earlier backups, and check that the gate's disk is mounted"
 	}
@@ -43,8 +43,8 @@ func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
 func (noBlobs) Delete(context.Context, string) error                               { return nil }
 func (noBlobs) ListFrom(context.Context, string, func(string, string) error) error { return nil }
 
-// ShowBackup verifies a gate's backup, and prints a summary of it.
-func ShowBackup(ctx context.Context, a *program.Session, backup io.Reader) error {
+// PrintBackupSummary verifies a gate's backup, and prints a summary of it.
+func PrintBackupSummary(ctx context.Context, a *program.Session, backup io.Reader) error {
 	got, err := verify(ctx, backup)
 	if err != nil {
 		return err

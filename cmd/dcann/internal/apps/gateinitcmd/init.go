@@ -72,7 +72,7 @@ overwrites a file.`,
 	c.Flags().StringVar(&dir.Name, "dir", "", "directory for the settings, the keys and the data")
 	program.EditedFile.DeclareFlag(c.Flags(), "dir")
 	cli.RequireFlags(c, "dir")
-	a.Zone.Add(c.Flags())
+	a.Zone.AddTo(c.Flags())
 
 	var s firstSettings
 	first := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -94,9 +94,9 @@ overwrites a file.`,
 			a.Say("%s exists and was not changed: to change a setting, edit it", dir.Path(settingsFile))
 		}
 		if err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
-		return program.ConfigError(reportSteps(c.Context(), dir, text))
+		return program.ClassifyConfigError(reportSteps(c.Context(), dir, text))
 	}
 	return c
 }
@@ -123,7 +123,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 	if err := dir.Create(files); err != nil {
 		return nil, err
 	}
-	err = errors.Join(durable.MakeDir(dir.Path("journal"), 0o700), orginit.MakeKey(rotation), orginit.MakeKey(sign))
+	err = errors.Join(durable.MakeDir(dir.Path("journal"), 0o700), orginit.CreateKeyIfMissing(rotation), orginit.CreateKeyIfMissing(sign))
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 	if s.Provider, err = dir.RegisterOrg(ctx, provider, s.name, s.url, rotation); err != nil {
 		return nil, err
 	}
-	if text, err = orginit.Render(settingsTemplate, s); err != nil {
+	if text, err = orginit.RenderConfigTemplate(settingsTemplate, s); err != nil {
 		return nil, err
 	}
 	return text, durable.Create(dir.Path(settingsFile), text, 0o600)
@@ -144,7 +144,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 
 // derive computes the remaining fields from the flags.
 func (s *firstSettings) derive() error {
-	s.url = strings.TrimSuffix(input.Trim(s.url), "/") + "/"
+	s.url = strings.TrimSuffix(input.TrimSpaceAndQuotes(s.url), "/") + "/"
 	u, err := url.Parse(s.url)
 	if err != nil || u.Host == "" {
 		return fmt.Errorf("--url %q: expected a URL such as https://vault.example/", s.url)
@@ -180,18 +180,18 @@ func (s *firstSettings) check(dir orginit.Dir) error {
 		return errors.New("--tls-cert and --tls-key must be used together")
 	}
 	if s.TLSCert != "" {
-		if _, err := pemfile.LoadPair(s.TLSCert, s.TLSKey); err != nil {
+		if _, err := pemfile.LoadKeyPair(s.TLSCert, s.TLSKey); err != nil {
 			return fmt.Errorf("--tls-%w", err)
 		}
 	}
 
-	return gatecmd.CheckUpstream(s.Upstream, s.UpstreamAuth, dir.Name)
+	return gatecmd.ValidateUpstreamSettings(s.Upstream, s.UpstreamAuth, dir.Name)
 }
 
 // reportSteps prints the status of the provider named in the settings text, and the remaining setup steps.
 func reportSteps(ctx context.Context, dir orginit.Dir, text []byte) error {
 	file := dir.Path(settingsFile)
-	s := gatecmd.Kind.ShareFlags(dir.Session, nil)
+	s := gatecmd.Kind.AddFlagsToSubcommand(dir.Session, nil)
 	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), file); err != nil {
 		return err
 	}

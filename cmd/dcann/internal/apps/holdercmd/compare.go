@@ -67,7 +67,7 @@ var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits after
 
 // roundedDown parses a decimal number and rounds it down. Ranges begin at whole numbers, so rounding never changes the range.
 func roundedDown(typed string) (int64, error) {
-	m := decimals.FindStringSubmatch(input.Trim(typed))
+	m := decimals.FindStringSubmatch(input.TrimSpaceAndQuotes(typed))
 	if m == nil || strings.Contains(m[1], m[2]) {
 		return strconv.ParseInt(input.NormaliseInt(typed), 10, 64)
 	}
@@ -84,7 +84,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.GroupFilte
 	all := compare.GroupFilter{}
 	for _, arg := range args {
 		name, typed, ok := strings.Cut(arg, "=")
-		name = strings.ToLower(input.Trim(name))
+		name = strings.ToLower(input.TrimSpaceAndQuotes(name))
 		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
 			return nil, errtag.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
 				strings.Join(names, ", "))
@@ -199,7 +199,7 @@ func runCompareWithdraw(ctx context.Context, opts *argsOptions, p *holder.Passpo
 	if err != nil {
 		return err
 	}
-	if err := p.Coalitions.Withdraw(ctx, id); err != nil {
+	if err := p.Coalitions.WithdrawAnswers(ctx, id); err != nil {
 		return err
 	}
 	return opts.session.ReportDone(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")

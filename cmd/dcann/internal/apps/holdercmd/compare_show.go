@@ -21,8 +21,8 @@ type comparisonView struct {
 	Edges  compare.RangeBounds `json:"edges"`
 	Group  compare.GroupFilter `json:"group"`
 	compare.Distribution
-	Answer compare.Answer `json:"answer,omitzero"`
-	Rank   *compare.Rank  `json:"rank,omitzero"`
+	Answer compare.Answer          `json:"answer,omitzero"`
+	Rank   *compare.PercentileRank `json:"rank,omitzero"`
 }
 
 func newCompareShowCommand(s *program.Session) *cobra.Command {
@@ -63,7 +63,7 @@ func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	}
 	s.Answer = answer
 	if answer != nil {
-		s.Rank = s.Distribution.Rank(answer[compare.ValueQuestion])
+		s.Rank = s.Distribution.PercentileRank(answer[compare.RankedQuestionName])
 		if !counts {
 			opts.session.Say("your answer cannot be counted now: give the coalition access to it with dcann compare answer")
 		}
@@ -94,10 +94,10 @@ func (s comparisonView) print(w io.Writer, c *compare.Coalition) {
 	_ = program.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
 
 	const width = 30 // length of the longest bar
-	rows := [][]string{{texts[compare.ValueQuestion], fmt.Sprintf("People, ±%d", s.CountError), ""}}
+	rows := [][]string{{texts[compare.RankedQuestionName], fmt.Sprintf("People, ±%d", s.CountError), ""}}
 	for i, n := range s.Counts {
 		bar := strings.Repeat("█", int(max(n, 0)*width/slices.Max(s.Counts)))
-		if s.Answer != nil && s.Answer[compare.ValueQuestion] == i {
+		if s.Answer != nil && s.Answer[compare.RankedQuestionName] == i {
 			bar += " ← you"
 		}
 		rows = append(rows, []string{q.Edges.FormatRanges(i, i), fmt.Sprint(max(n, 0)), bar})

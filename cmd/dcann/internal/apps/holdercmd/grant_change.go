@@ -63,11 +63,11 @@ your wallet drops the grant without a receipt.`,
 }
 
 func runGrantRevoke(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	return eachGrant(ctx, opts.session, p.Grants.FindToRevoke, opts.args, p.Revocations.Revoke, func(ended []*holder.Grant) {
+	return eachGrant(ctx, opts.session, p.Grants.FindRevocable, opts.args, p.Revocations.Revoke, func(ended []*holder.Grant) {
 		remaining := map[registry.ID][]grant.Name{}
 		for _, g := range ended {
 			if _, known := remaining[g.Grantee]; !known {
-				remaining[g.Grantee] = sayRemaining(opts.session, p.Grants.HeldBy(ctx, g.Grantee))
+				remaining[g.Grantee] = sayRemaining(opts.session, p.Grants.CachedForCompany(ctx, g.Grantee))
 			}
 			g.Remaining = remaining[g.Grantee]
 		}

@@ -74,7 +74,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 	}
 
 	if opts.check {
-		unreached = errors.Join(unreached, p.Grants.CheckCompanies(ctx, list))
+		unreached = errors.Join(unreached, p.Grants.RefreshCompanyStatus(ctx, list))
 	}
 	return errors.Join(showGrants(opts.session, list), unreached)
 }

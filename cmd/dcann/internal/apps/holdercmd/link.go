@@ -26,7 +26,7 @@ dcann grant approve. To find attestors, run dcann org list --role attestor.`,
 		newLinkGetCommand(s), newLinkAddCommand(s), newLinkListCommand(s), newLinkRemoveCommand(s))
 }
 
-func addLinkFolderFlags(c *cobra.Command, at *holder.IdentityLinkVault) {
+func addLinkFolderFlags(c *cobra.Command, at *holder.IdentityLinkVaultOptions) {
 	c.Flags().StringVar((*string)(&at.Provider), "provider", "", "vault provider for your first link (default: your strands' provider)")
 	c.Flags().StringVar(&at.Invitation, "invitation", "", invitationHelp)
 }
@@ -37,7 +37,7 @@ func showLink(s *program.Session, l *holder.IdentityLink) error {
 
 type linkGetOptions struct {
 	WalletOptions
-	at       holder.IdentityLinkVault
+	at       holder.IdentityLinkVaultOptions
 	kind     string
 	wait     time.Duration
 	attestor string
@@ -62,7 +62,7 @@ The link is then verified and stored in your vault. The attestor learns your pas
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
 	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long to wait for the login")
-	cli.RestrictFlagValues(c, "kind", cli.LinkKinds...)
+	cli.RestrictFlagValues(c, "kind", cli.IdentityLinkKinds...)
 	addLinkFolderFlags(c, &opts.at)
 	return c
 }
@@ -92,7 +92,7 @@ var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
 
 type linkAddOptions struct {
 	WalletOptions
-	at   holder.IdentityLinkVault
+	at   holder.IdentityLinkVaultOptions
 	file string
 }
 
@@ -181,7 +181,7 @@ of that kind. Grants that disclose the link stay active: end them with dcann gra
 }
 
 func runLinkRemove(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	l, err := p.Links.Remove(ctx, input.Trim(opts.args[0]))
+	l, err := p.Links.Remove(ctx, input.TrimSpaceAndQuotes(opts.args[0]))
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.L
 		return offers.ListedOffer{}, errtag.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
 
-	host := new(skew.Clock)
+	host := new(skew.ServerClock)
 	listed, err := listedOffers(ctx, s, host)
 	if err != nil {
 		return offers.ListedOffer{}, err

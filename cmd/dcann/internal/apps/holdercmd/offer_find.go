@@ -31,7 +31,7 @@ func walletHostFlag(c *cobra.Command) {
 }
 
 // listedOffers fetches all offers from the wallet host at --wallet-url. It updates the host clock from the response.
-func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.ListedOffer, error) {
+func listedOffers(ctx context.Context, s *program.Session, host *skew.ServerClock) ([]offers.ListedOffer, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.SetFromEnv(flag); err != nil {
 		return nil, err
@@ -46,10 +46,10 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	if err != nil {
 		return nil, err
 	}
-	transport = s.Network().WithRetries(stall.Transport{Next: clockReader{localhostTransport{transport}, host}, Limit: s.Timeout})
+	transport = s.Network().WithRetries(stall.LivenessTransport{Next: clockReader{localhostTransport{transport}, host}, Limit: s.Timeout})
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)+s.Retry) // the list may be long
 	defer cancel()
-	body, err := offers.Get(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
+	body, err := offers.DownloadFile(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 }
 
 // checkOffer verifies a listed offer, correcting for the skew between the local clock and the wallet host's.
-func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.Clock) error {
+func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.ServerClock) error {
 	clocks := skew.CompareClocks(s.Now(), host)
 	return clocks.AnnotateError(o.Check(clocks.CorrectedTime()), "wallet host")
 }
@@ -65,7 +65,7 @@ func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.Clock) erro
 // clockReader is a RoundTripper that updates clock from each response's headers.
 type clockReader struct {
 	next  http.RoundTripper
-	clock *skew.Clock
+	clock *skew.ServerClock
 }
 
 func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -143,15 +143,15 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 	if err != nil {
 		return err
 	}
-	host := new(skew.Clock)
+	host := new(skew.ServerClock)
 	listed, err := listedOffers(ctx, opts.session, host)
 	if err != nil {
 		return err
 	}
 
 	var list []foundOffer
-	for _, r := range offers.Rank(listed, p.Vaults.Tags(), wanted, opts.session.Now()) {
-		if !opts.all && !r.Matches() {
+	for _, r := range offers.Rank(listed, p.Vaults.StrandTags(), wanted, opts.session.Now()) {
+		if !opts.all && !r.MatchesWishOrTag() {
 			continue
 		}
 		if opts.limit > 0 && len(list) == opts.limit {

@@ -125,7 +125,7 @@ func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 }
 
 func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
-	done, err := p.Rescues.Move(ctx, opts.fromCopy, opts.strands, holder.RescueOptions{To: opts.move.To,
+	done, err := p.Rescues.MoveFromExport(ctx, opts.fromCopy, opts.strands, holder.RescueOptions{To: opts.move.To,
 		Invitation: opts.move.Invitation, Grants: opts.grants, Ask: opts.prompt.Interactive(), Abandon: opts.move.Abandon})
 	if err != nil {
 		return err
@@ -165,7 +165,7 @@ func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passpo
 	err := render.ShowTable(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.UnfinishedMove) []string {
 		return []string{u.Strand, string(u.Stage), u.Vault, string(u.Other)}
 	})
-	return errors.Join(err, unreached, p.Vaults.CheckStrandsComplete())
+	return errors.Join(err, unreached, p.Vaults.CheckStrandListComplete())
 }
 
 // warnOfMoves prints a warning for each unfinished move. The warnings are only a side note, so callers ignore unreachable vaults

@@ -9,7 +9,7 @@ import (
 )
 
 // "dcann compare answer" accepts a number in English or continental notation, or a range A..B.
-func TestTypedAnswerIsParsedAsNumberOrRange(t *testing.T) {
+func TestComparisonAnswerParsing(t *testing.T) {
 	// Bucket 0 begins at -10, bucket 1 at 0, bucket 2 at 851, and bucket 3 at 2000.
 	q := &compare.Questions{Edges: compare.RangeBounds{-10, 0, 851, 2000}}
 
@@ -27,7 +27,7 @@ func TestTypedAnswerIsParsedAsNumberOrRange(t *testing.T) {
 		"-11":      "allows is -10",
 		"900..1":   "lower number first",
 	} {
-		group, err := typedRanges(q, []string{compare.ValueQuestion}, []string{compare.ValueQuestion + "=" + typed})
+		group, err := typedRanges(q, []string{compare.RankedQuestionName}, []string{compare.RankedQuestionName + "=" + typed})
 		if got := fmt.Sprint(group, err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, expected %s", typed, got, want)
 		}

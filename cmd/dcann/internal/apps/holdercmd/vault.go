@@ -159,9 +159,9 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	switch {
 	case opts.deleted:
 		list, unreached := p.Trash.List(ctx, strand, folder)
-		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.CheckStrandsComplete())
+		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.CheckStrandListComplete())
 	case strand == "":
-		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.CheckStrandsComplete())
+		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.CheckStrandListComplete())
 	}
 
 	s, path, err := p.Vaults.Session(ctx, strand)

@@ -62,7 +62,7 @@ func showProgress(s *program.Session, of *holder.Exporter) {
 	var line *program.Progress
 	of.Progress = func(strand string, copied, total int64) {
 		if line == nil {
-			line = s.Progress(strand)
+			line = s.NewProgress(strand)
 		}
 		line.SetBytes(copied, total)
 		if copied >= total {

@@ -62,7 +62,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 	for _, t := range b.files {
 		b.total += max(t.size, 0)
 	}
-	b.progress = b.session.Progress(what)
+	b.progress = b.session.NewProgress(what)
 	defer b.progress.End()
 
 	group, ctx := errgroup.WithContext(ctx)

@@ -71,7 +71,7 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport) error {
 	strand, name := splitVaultPath(opts.path)
 	folder := name == "" || strings.HasSuffix(name, "/")
-	if opts.out == program.Stdout {
+	if opts.out == program.StdoutPath {
 		opts.out = ""
 	}
 	if folder && opts.out == "" {
@@ -118,7 +118,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return opts.session.ReportDone(view, "%s is unchanged", target)
 	}
 
-	progress := opts.session.Progress(name)
+	progress := opts.session.NewProgress(name)
 	err = outfile.Save(target, progress.Reader(file.Body, file.ContentLength), existing)
 	progress.End()
 	if err != nil {

@@ -92,7 +92,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 		if t.size < 0 { // a stream cannot be read again
 			return u.put(ctx, t)
 		}
-		return p.Vaults.RetryTemporary(ctx, func() error { return u.put(ctx, t) })
+		return p.Vaults.RetryOnTemporaryError(ctx, func() error { return u.put(ctx, t) })
 	})
 	if err != nil {
 		return err

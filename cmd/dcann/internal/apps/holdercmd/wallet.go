@@ -49,8 +49,8 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 	}
 	c.Flags().StringVar(&opts.file, "sheet", "", "write the sheet to this new `file`, and print only the identifier")
 	program.NewOrStdout.DeclareFlag(c.Flags(), "sheet")
-	cli.MarkWritesUnencryptedSecrets(c, cli.EncryptKeysAdvice)
-	s.Zone.Add(c.Flags())
+	cli.AnnotateUnencryptedSecrets(c, cli.EncryptKeysAdvice)
+	s.Zone.AddTo(c.Flags())
 	return c
 }
 
@@ -65,7 +65,7 @@ func showSheet(session *program.Session, s sheet.Sheet, file string) error {
 	if err != nil {
 		return err
 	}
-	if file == program.Stdout {
+	if file == program.StdoutPath {
 		file = ""
 	}
 	v := struct {

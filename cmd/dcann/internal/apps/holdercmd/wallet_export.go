@@ -59,7 +59,7 @@ func runWalletExport(opts *walletExportOptions) error {
 	if opts.session.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	if opts.file == program.Stdout && opts.session.StdoutIsTerminal() {
+	if opts.file == program.StdoutPath && opts.session.StdoutIsTerminal() {
 		return errtag.Usagef("an export cannot be written to a terminal: name a file, or send standard output to a file or a pipe")
 	}
 	if err := opts.session.RejectUnusedPassphrase("leave out --no-passphrase"); err != nil && opts.plain {
@@ -74,14 +74,14 @@ func runWalletExport(opts *walletExportOptions) error {
 		err = opts.session.Write(opts.file, content, 0o600)
 	}
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	care := "Nobody can open it without the passphrase, not even you"
 	if opts.plain {
 		care = "It is not encrypted: whoever reads it has your keys"
 	}
-	if opts.file == program.Stdout { // nothing may follow the export on stdout, even with -o json
+	if opts.file == program.StdoutPath { // nothing may follow the export on stdout, even with -o json
 		opts.session.Say("exported %s of %s. %s", text.Plural(files, "file", "files"), opts.session.Wallet, care)
 		return nil
 	}
@@ -129,7 +129,7 @@ func runWalletImport(opts *walletImportOptions) error {
 	}
 	v, err := importWallet(opts.session, opts.file)
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 	return opts.session.ReportDone(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
 		text.Plural(v.Files, "file", "files"))

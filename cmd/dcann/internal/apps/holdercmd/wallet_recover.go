@@ -106,7 +106,7 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 	run := replaceLostSheet
 	if !opts.lostSheet {
 		if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
 		opts.claim.Choose = func(changes []holder.UndoableChange) (holder.UndoChoice, error) {
 			return chooseUndo(ctx, opts, changes)
@@ -179,7 +179,7 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 			s.Say("  %s", effect.Text)
 		}
 		if asks {
-			byHolder, err := s.Ask(ctx, "Was that you?")
+			byHolder, err := s.AskYesNo(ctx, "Was that you?")
 			if err == nil && !byHolder && opts.claim.KeepKeys {
 				s.Say("--keep-keys would keep the thief's device, so all other devices will be removed. Add yours again afterwards")
 			}
@@ -208,12 +208,12 @@ func errUndoNeeded(opts *walletRecoverOptions, changes []holder.UndoableChange) 
 	replacing := slices.DeleteFunc(slices.Clone(s.Args), asksToKeep)
 	for _, c := range changes {
 		undo := slices.Concat(replacing, []string{"--undo", string(c.Op)})
-		s.Say("to undo the change of %s and all later ones: %s", c.Time.UTC().Format(time.RFC3339), cli.CommandLine(undo))
+		s.Say("to undo the change of %s and all later ones: %s", c.Time.UTC().Format(time.RFC3339), cli.FormatCommandLine(undo))
 	}
 	if opts.newSheet == "" {
 		s.Say("an undo removes all other devices, to lock a thief out. If the change was your own mistake, add --keep-keys")
 	}
-	s.Say("to keep all the changes: %s", cli.CommandLine(slices.Concat(s.Args, []string{"--undo", "none"})))
+	s.Say("to keep all the changes: %s", cli.FormatCommandLine(slices.Concat(s.Args, []string{"--undo", "none"})))
 
 	return errtag.Usagef("the passport has recent changes, and only you know which are yours: use --undo to name the first one " +
 		"that was not. --undo none makes all of them final, including a thief's")

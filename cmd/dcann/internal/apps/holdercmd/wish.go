@@ -50,7 +50,7 @@ func newWishAddCommand(s *program.Session) *cobra.Command {
 }
 
 func runWishAdd(opts *wishAddOptions) error {
-	wish, err := offers.NewWish(opts.text, input.Trim(opts.until), opts.session.Now())
+	wish, err := offers.NewWish(opts.text, input.TrimSpaceAndQuotes(opts.until), opts.session.Now())
 	if err != nil {
 		return errtag.Usage(err)
 	}
@@ -82,7 +82,7 @@ func runWishList(s *program.Session) error {
 	}
 	all, err := wishes.Read(s.Wallet)
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 	return showWishes(s, all, s.Now())
 }
@@ -127,9 +127,9 @@ func changeWishes(s *program.Session, edit func([]offers.Wish) ([]offers.Wish, e
 	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	all, err := wishes.Change(s.Wallet, edit)
+	all, err := wishes.Edit(s.Wallet, edit)
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 	return showWishes(s, all, s.Now())
 }

@@ -106,7 +106,7 @@ func (d Dir) FetchOrgRecord(ctx context.Context, id registry.ID, role registry.R
 	}
 	defer c.Close()
 	r, err := c.Record(ctx, id)
-	if err == nil && (r.Organisation == nil || !slices.Contains(render.DisplayFields(r).Roles, string(role))) {
+	if err == nil && (r.Organisation == nil || !slices.Contains(render.DecodeFieldsForDisplay(r).Roles, string(role))) {
 		err = errtag.Usagef("%s is not an organisation with the role %s: see dcann org update --help", id, role)
 	}
 	return r, err
@@ -122,8 +122,8 @@ func (d Dir) PrintKeyAdvice(w io.Writer) {
 	}
 }
 
-// Render executes the template of a configuration file. The template can call the function yaml to quote a value.
-func Render(source string, values any) ([]byte, error) {
+// RenderConfigTemplate executes the template of a configuration file. The template can call the function yaml to quote a value.
+func RenderConfigTemplate(source string, values any) ([]byte, error) {
 	var text bytes.Buffer
 	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(source))
 	err := tmpl.Execute(&text, values)
@@ -160,8 +160,8 @@ func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error
 	return settings, err
 }
 
-// MakeKey writes a new key, unless the file exists.
-func MakeKey(path string) error {
+// CreateKeyIfMissing writes a new key, unless the file exists.
+func CreateKeyIfMissing(path string) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is like settings.Role, for a server that an organisation runs. New and NewRequiringVerifiedKey convert it to a settings.Role.
+// Role is like settings.Role, for a server that an organisation runs. New and NewWithSigningKeyCheck convert it to a settings.Role.
 type Role interface {
 	settings.Reader
 	Open(context.Context, *Env) (*orgserver.AppHooks, error)
@@ -33,11 +33,11 @@ type Env struct {
 // New returns a settings.Role that opens the given role immediately.
 func New(own Role) settings.Role { return &role{Role: own} }
 
-// NewRequiringVerifiedKey returns a settings.Role that opens the given role only once the organisation's verified record lists the
+// NewWithSigningKeyCheck returns a settings.Role that opens the given role only once the organisation's verified record lists the
 // server's signing key. Errors from own.Load become usage errors.
-func NewRequiringVerifiedKey(own Role) settings.Role { return &role{Role: own, proved: true} }
+func NewWithSigningKeyCheck(own Role) settings.Role { return &role{Role: own, proved: true} }
 
-// Unwrap returns the Role that was passed to New or NewRequiringVerifiedKey.
+// Unwrap returns the Role that was passed to New or NewWithSigningKeyCheck.
 func Unwrap(r settings.Reader) Role { return r.(*role).Role }
 
 type role struct {
@@ -48,7 +48,7 @@ type role struct {
 
 func (r *role) Add(s *settings.Settings) {
 	if r.proved {
-		settings.Bind(s.Flags, r)
+		settings.BindStructFlags(s.Flags, r)
 	}
 	r.Role.Add(s)
 }
@@ -83,16 +83,16 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 	org := &env.Org
 	trusted := &org.Registries
 	s := &orgserver.Server{HTTP: env.HTTP, Signer: org.Signer,
-		RoleName: org.Setting, Contact: org.Contact, AdminSocket: env.SocketPath(), MonitorAddress: org.Monitor,
+		RoleName: org.Setting, Contact: org.Contact, AdminSocket: env.AdminSocketPath(), MonitorAddress: org.Monitor,
 		Clients: &limit.ClientIdentifier{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback},
 		Registries: &orgserver.TrustedRegistries{File: trusted.File, Zone: trusted.Zone, ZoneRefresh: trusted.ZoneRefresh,
 			Options: resolver.Options{Refresh: trusted.Refresh, Transport: trusted.Transport}}}
 	return s.Open(ctx, open)
 }
 
-// OpenRows opens the PostgreSQL database at the URL given by --store. If that URL is empty, it opens the embedded database at
+// OpenRowStore opens the PostgreSQL database at the URL given by --store. If that URL is empty, it opens the embedded database at
 // path. Errors omit the URL, which may contain a password.
-func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
+func OpenRowStore(ctx context.Context, store, path string) (storage.Rows, error) {
 	if store == "" {
 		rows, err := boltdb.Open(path)
 		if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-func saveWithFlags(t *testing.T, stdout io.Writer, from backups.Source, flags ...string) error {
+func saveWithFlags(t *testing.T, stdout io.Writer, from backups.BackupSource, flags ...string) error {
 	var output Output
 	c := new(cobra.Command)
 	output.AddTo(c)
@@ -31,7 +31,7 @@ func saveWithFlags(t *testing.T, stdout io.Writer, from backups.Source, flags ..
 	if err := output.Configure(s, settings.BackupSettings{}); err != nil {
 		return err
 	}
-	return output.SaveAndPrint(t.Context(), s, from)
+	return output.SaveAndPrintPath(t.Context(), s, from)
 }
 
 func newAgeIdentity(t *testing.T) *age.X25519Identity {
@@ -69,7 +69,7 @@ func TestInvalidBackupFlagsFailBeforeContactingServer(t *testing.T) {
 		"begins with age1":        {"--to", "-", "--recipient", "ssh-ed25519 AAAA"},
 		"this is a secret key":    {"--to", "-", "--recipients-file", tempFileWith(t, secret)},
 	} {
-		err := saveWithFlags(t, io.Discard, backups.Source{}, flags...)
+		err := saveWithFlags(t, io.Discard, backups.BackupSource{}, flags...)
 		if program.ExitCode(err) != program.ExitUsage || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), secret) {
 			t.Errorf("%q: %v: expected a usage error with %q", flags, err, text)
 		}
@@ -87,8 +87,10 @@ func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 		_, err := io.WriteString(w, "rows")
 		return backups.Result{}, err
 	}
-	from := backups.Source{
-		Open:         func() (backups.Stream, error) { return backups.Stream{Closer: io.NopCloser(nil), Copy: copyTo}, nil },
+	from := backups.BackupSource{
+		Open: func() (backups.BackupStream, error) {
+			return backups.BackupStream{Closer: io.NopCloser(nil), Copy: copyTo}, nil
+		},
 		ReportStored: func() error { return nil },
 	}
 
@@ -101,7 +103,7 @@ func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	}
 
 	for identity, backup := range map[string]io.Reader{first.String(): &binary, second.String(): &armored} {
-		in := IdentityFiles{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, settings.BackupSettings{})
+		in := IdentityFiles{savedOnWindows(identity)}.NewBackupInput(&program.Session{Stdin: backup}, settings.BackupSettings{})
 		r, err := in.Open(t.Context(), "-")
 		if err != nil {
 			t.Fatal(err)

@@ -25,8 +25,8 @@ func (files *IdentityFiles) AddTo(c *cobra.Command) {
 		"age identity `file` to decrypt the backup, or - for standard input; can be repeated")
 }
 
-// Input returns a backups.Input that decrypts backups with these identity files.
-func (files IdentityFiles) Input(s *program.Session, where settings.BackupSettings) *backups.Input {
+// NewBackupInput returns a backups.Input that decrypts backups with these identity files.
+func (files IdentityFiles) NewBackupInput(s *program.Session, where settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
 		if settings.IsAgeSecret(path) {
 			return nil, errtag.Usagef("--identity is a secret key: expected the name of a file that has the key")
@@ -37,7 +37,7 @@ func (files IdentityFiles) Input(s *program.Session, where settings.BackupSettin
 		}
 		return identities, nil
 	}
-	return &backups.Input{Env: Env(s, where), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
+	return &backups.Input{Env: NewBackupEnv(s, where), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
 }
 
 // readIdentities reads an age identity file, or standard input for "-". The file may be encrypted with a passphrase.
@@ -61,7 +61,7 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 		return nil, err
 	}
 
-	identities, err := age.ParseIdentities(settings.TrimLines(string(text)))
+	identities, err := age.ParseIdentities(settings.NewTrimmedLinesReader(string(text)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: expected a file of age-keygen, with a line that begins with AGE-SECRET-KEY-", err)
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Env returns the backups.Env for a backup or restore command: its clock, messages, bucket options and timeouts.
-func Env(s *program.Session, where settings.BackupSettings) backups.Env {
+// NewBackupEnv returns the backups.Env for a backup or restore command: its clock, messages, bucket options and timeouts.
+func NewBackupEnv(s *program.Session, where settings.BackupSettings) backups.Env {
 	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: where.S3Options()}
 	if s.IsRetryFlagSet() {
 		env.Retry = &s.Retry
@@ -69,7 +69,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
 	program.BackupFile.DeclareFlag(f, "to")
-	cli.MarkWritesUnencryptedSecrets(c, "give --recipient, or set backup-recipients")
+	cli.AnnotateUnencryptedSecrets(c, "give --recipient, or set backup-recipients")
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
 	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
@@ -81,10 +81,10 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 // Configure fills in defaults from the server's settings, and validates the flags.
 func (o *Output) Configure(s *program.Session, where settings.BackupSettings) error {
-	o.Env = Env(s, where)
+	o.Env = NewBackupEnv(s, where)
 	o.Stdout = s.Stdout
 	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(where) }
-	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.DisablesEncryption)
+	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.IsNoEncryptionValue)
 
 	c := s.Command
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
@@ -127,8 +127,8 @@ func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
 	c.Flags().DurationVar(&o.IncrementalEvery, name, 0, usage)
 }
 
-// SaveAndPrint takes one backup, and prints its path if the file name was generated (--dir).
-func (o *Output) SaveAndPrint(ctx context.Context, s *program.Session, from backups.Source) error {
+// SaveAndPrintPath takes one backup, and prints its path if the file name was generated (--dir).
+func (o *Output) SaveAndPrintPath(ctx context.Context, s *program.Session, from backups.BackupSource) error {
 	saved, err := o.Save(ctx, from)
 	if err != nil || o.To == "-" {
 		return err

@@ -95,7 +95,7 @@ func (r *Restore) Begin(s *program.Session) error {
 // LocateBackup determines the backup source from args, or else from the backup-dir setting. An empty argument is an error, so that an
 // unset shell variable restores nothing.
 func (r *Restore) LocateBackup(where settings.BackupSettings, args []string) error {
-	r.Input = r.identities.Input(r.session, where)
+	r.Input = r.identities.NewBackupInput(r.session, where)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)
 	r.BackupDir = where.Dir
 	r.Timeline = strings.ToLower(input.CleanToken(r.Timeline))

@@ -13,7 +13,7 @@ func TestHelpGroupsOmitUnregisteredCommands(t *testing.T) {
 		root.AddCommand(&cobra.Command{Use: name, Short: "about " + name, Run: func(*cobra.Command, []string) {}})
 	}
 
-	if got, want := strings.Join(strings.Fields(Groups(root)[0].rows()), " "), "serve about serve also: bench"; got != want {
+	if got, want := strings.Join(strings.Fields(CommandGroups(root)[0].rows()), " "), "serve about serve also: bench"; got != want {
 		t.Errorf("the operators' commands are %q, want %q", got, want)
 	}
 }

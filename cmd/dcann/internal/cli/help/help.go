@@ -81,7 +81,7 @@ func usage(c *cobra.Command) string {
 	}
 	add("Examples", c.Example)
 
-	for _, g := range Groups(c) {
+	for _, g := range CommandGroups(c) {
 		add(g.Heading, g.rows())
 	}
 
@@ -107,14 +107,14 @@ func FlagUsages(flags *pflag.FlagSet) string {
 	return shown.FlagUsages()
 }
 
-// Group is a list of commands under one heading of a help page.
-type Group struct {
+// CommandGroup is a list of commands under one heading of a help page.
+type CommandGroup struct {
 	Heading   string
 	Commands  []*cobra.Command
 	described int // number of leading Commands shown with a description; the rest are only named
 }
 
-func (g Group) rows() string {
+func (g CommandGroup) rows() string {
 	var rows strings.Builder
 	for _, c := range g.Commands[:g.described] {
 		fmt.Fprintf(&rows, "  %-*s %s\n", c.NamePadding(), c.Name(), c.Short)
@@ -134,24 +134,24 @@ func (g Group) rows() string {
 	return rows.String()
 }
 
-// Groups returns c's subcommands, grouped as its help lists them. The root command has one group per audience.
-func Groups(c *cobra.Command) (groups []Group) {
+// CommandGroups returns c's subcommands, grouped as its help lists them. The root command has one group per audience.
+func CommandGroups(c *cobra.Command) (groups []CommandGroup) {
 	rest := slices.DeleteFunc(slices.Clone(c.Commands()), func(below *cobra.Command) bool {
 		return !below.IsAvailableCommand() && below.Name() != "help"
 	})
 	if c.HasParent() {
-		return []Group{{Heading: "Available Commands", Commands: rest, described: len(rest)}}
+		return []CommandGroup{{Heading: "Available Commands", Commands: rest, described: len(rest)}}
 	}
 
 	for _, a := range audiences {
 		described := take(&rest, a.commands)
-		groups = append(groups, Group{
+		groups = append(groups, CommandGroup{
 			Heading:   fmt.Sprintf("Commands for %s (first steps: dcann help %s)", a.title, a.name),
 			Commands:  append(described, take(&rest, a.byName)...),
 			described: len(described),
 		})
 	}
-	return append(groups, Group{Heading: "Other Commands", Commands: rest})
+	return append(groups, CommandGroup{Heading: "Other Commands", Commands: rest})
 }
 
 // take removes the named commands from the list, and returns them. It skips names that are not in the list, as happens in a build

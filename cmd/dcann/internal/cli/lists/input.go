@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Help is the help paragraph shared by all commands that accept a list.
-const Help = `A list is a file, or - for standard input, with one identifier per line. It can also be a CSV export
+// InputHelpText is the help paragraph shared by all commands that accept a list.
+const InputHelpText = `A list is a file, or - for standard input, with one identifier per line. It can also be a CSV export
 from a spreadsheet, with any title, header and extra columns. The identifier column is detected
 automatically; if there are several, choose one with --column.`
 
@@ -36,8 +36,8 @@ func (l *Flags) AddColumnFlag(f *pflag.FlagSet) {
 	f.StringVar(&l.column, "column", "", "`name`, number or letter of the identifier column (default: detected)")
 }
 
-// Add adds --column and --out.
-func (l *Flags) Add(f *pflag.FlagSet) {
+// AddTo adds --column and --out.
+func (l *Flags) AddTo(f *pflag.FlagSet) {
 	l.AddColumnFlag(f)
 	f.StringVar(&l.Out, "out", "", "output `file` for a list's results; rerun within 6 hours to resume an interrupted run")
 	program.ResultsFile.DeclareFlag(f, "out")
@@ -251,7 +251,7 @@ func (l *Reader) lines() int {
 	if l.size == 0 || l.read == 0 || len(l.Args) > 0 {
 		return 0
 	}
-	return l.offset + int(float64(l.Table.LinesFetched())*float64(l.size)/float64(l.read))
+	return l.offset + int(float64(l.Table.LinesReadIncludingBuffered())*float64(l.size)/float64(l.read))
 }
 
 func (l *Reader) Close() {

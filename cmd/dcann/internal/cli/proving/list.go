@@ -30,21 +30,21 @@ const (
 // provingAtOnce is the number of identifiers that are looked up concurrently.
 const provingAtOnce = 16
 
-// ListResolver returns a lists.Resolver that verifies each record. With keepGoing, an outage that outlasts --retry fails only
+// NewListResolver returns a lists.Resolver that verifies each record. With keepGoing, an outage that outlasts --retry fails only
 // that country's rows. Otherwise it aborts the list.
-func (p *Prover) ListResolver(keepGoing bool) lists.Resolver {
-	return p.ListResolverWithOptions(ListOptions{KeepGoing: keepGoing})
+func (p *Prover) NewListResolver(keepGoing bool) lists.Resolver {
+	return p.NewListResolverWithOptions(ListOptions{KeepGoing: keepGoing})
 }
 
-// ListOptions are the options of ListResolverWithOptions.
+// ListOptions are the options of NewListResolverWithOptions.
 type ListOptions struct {
 	KeepGoing bool
 	After     *resolver.Cursor // passed as resolver.Query.After; may be nil
 	Published bool             // the relevant changes are already published, so don't wait for the next checkpoint
 }
 
-// ListResolverWithOptions is like ListResolver, with more options.
-func (p *Prover) ListResolverWithOptions(o ListOptions) lists.Resolver {
+// NewListResolverWithOptions is like NewListResolver, with more options.
+func (p *Prover) NewListResolverWithOptions(o ListOptions) lists.Resolver {
 	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.ItemResult, error) {
 		current := o.Published

@@ -16,15 +16,15 @@ func NewForWatch(ctx context.Context, s *program.Session) (*Prover, error) {
 
 // watchTrust starts reloading the trust file at path, and reports whether it did. It skips a file that cannot be read twice, such
 // as a pipe. The Prover then keeps the content that it has already read.
-func (p *Prover) watchTrust(path string, nodes trustfile.NodesFunc) bool {
+func (p *Prover) watchTrust(path string, nodes trustfile.NodeURLsFunc) bool {
 	if info, err := os.Stat(path); p.reloads && err == nil && info.Mode().IsRegular() {
 		p.reloaded, _ = trustfile.Open(path, nodes)
 	}
 	return p.reloaded != nil
 }
 
-// PrepareNextPass prepares p for another pass over a list. It warns once if the trust file has become unusable.
-func (p *Prover) PrepareNextPass() {
+// PrepareNextListPass prepares p for another pass over a list. It warns once if the trust file has become unusable.
+func (p *Prover) PrepareNextListPass() {
 	p.CheckpointWaits.Clear()
 	if p.reloaded == nil {
 		return

@@ -68,7 +68,7 @@ type Prover struct {
 // returns cli.ErrNoTrustFile if there is neither.
 func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
 	s := p.session
-	file, err := FindTrust(s, "")
+	file, err := FindTrustFile(s, "")
 	if err != nil && !errors.Is(err, cli.ErrNoTrustFile) {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	if zone, err := p.followZone(ctx, first); !errors.Is(err, program.ErrNoZone) {
 		p.Follower = zone
 		if err == nil && p.watchTrust(file.From, nil) {
-			return trustfile.OverrideSigners(zone, p.reloaded.Signers), nil
+			return trustfile.OverrideSigners(zone, p.reloaded.Trust), nil
 		}
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
 	}
@@ -94,7 +94,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	return trust, nil
 }
 
-// nodesFor implements trustfile.NodesFunc. URLs in the trust file take precedence, unless --registry is on the command line.
+// nodesFor implements trustfile.NodeURLsFunc. URLs in the trust file take precedence, unless --registry is on the command line.
 func (p *Prover) nodesFor(file *proof.Trust) []string {
 	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
 	if namesNodes && !p.session.Command.Flags().Changed("registry") {
@@ -131,7 +131,7 @@ func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover
 	return newProver(ctx, &Prover{session: s}, false, first)
 }
 
-// NewForList is like New, for a command that calls ListResolver. With backoff, an unresponsive country is retried at increasing
+// NewForList is like New, for a command that calls NewListResolver. With backoff, an unresponsive country is retried at increasing
 // intervals.
 func NewForList(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (*Prover, error) {
 	return newProver(ctx, &Prover{session: s, forList: true}, backoff, first)
@@ -161,7 +161,7 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
-	policy := retry.Policy{For: limit, First: retryPause, If: retry.On(resolver.Unreachable)}
+	policy := retry.Policy{For: limit, First: retryPause, If: retry.IfErrorIs(resolver.Unreachable)}
 	r, err := retry.Do(ctx, policy, func() (*resolver.Result, error) {
 		late.Store(false)
 		return p.Resolver.Find(ctx, string(id), q)

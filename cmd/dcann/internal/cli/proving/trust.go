@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// FindTrust reads the first available trust file: --trust, the wallet's trust file, or the one that the wallet saved with the
-// proof of the given record. The id may be empty. FindTrust returns cli.ErrNoTrustFile if there is none.
-func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
+// FindTrustFile reads the first available trust file: --trust, the wallet's trust file, or the one that the wallet saved with the
+// proof of the given record. The id may be empty. FindTrustFile returns cli.ErrNoTrustFile if there is none.
+func FindTrustFile(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
 	}
@@ -37,7 +37,7 @@ func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 }
 
 func ReadTrust(path string) (wallet.Trusted, error) {
-	text, err := program.ReadTrust(path)
+	text, err := program.ReadTrustFile(path)
 	if err != nil {
 		return wallet.Trusted{}, err
 	}
@@ -56,7 +56,7 @@ func TrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (w
 			return t, err
 		}
 	}
-	t, err := FindTrust(s, "")
+	t, err := FindTrustFile(s, "")
 	if errors.Is(err, cli.ErrNoTrustFile) {
 		err = wallet.ErrNoTrust
 	}

@@ -17,9 +17,9 @@ import (
 
 var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
 
-// CheckRegistry verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is on the
+// VerifyRegistryCheckpoint verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is on the
 // command line.
-func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) error {
+func VerifyRegistryCheckpoint(ctx context.Context, s *program.Session, c *client.Client) error {
 	if !s.OnCommandLine("trust") {
 		return nil
 	}
@@ -39,10 +39,10 @@ func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) er
 	return nil
 }
 
-// CheckRegistryIfUp is like CheckRegistry, but only warns if the registry returns no checkpoint. It is for commands that also
+// VerifyRegistryCheckpointIfAvailable is like VerifyRegistryCheckpoint, but only warns if the registry returns no checkpoint. It is for commands that also
 // work without the registry.
-func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client) error {
-	err := CheckRegistry(ctx, s, c)
+func VerifyRegistryCheckpointIfAvailable(ctx context.Context, s *program.Session, c *client.Client) error {
+	err := VerifyRegistryCheckpoint(ctx, s, c)
 	if errors.Is(err, registryUnchecked) && ctx.Err() == nil {
 		s.Say("WARNING: the registry gave no checkpoint, so it was not checked against --trust")
 		return nil
@@ -86,9 +86,9 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 	return recordOf(r), nil
 }
 
-// CheckHistory verifies that history ends with the operation that the log proves to be the newest. It does nothing unless --trust
+// VerifyHistoryHead verifies that history ends with the operation that the log proves to be the newest. It does nothing unless --trust
 // is on the command line.
-func CheckHistory(ctx context.Context, s *program.Session, history *registry.Replay) error {
+func VerifyHistoryHead(ctx context.Context, s *program.Session, history *registry.Replay) error {
 	if !s.OnCommandLine("trust") {
 		return nil
 	}

@@ -17,25 +17,25 @@ func MakeServerCommand(k settings.Kind, a *program.Session, c *cobra.Command) *c
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
-	c.Annotations[cli.ReloadsOnSIGHUP] = "true"
+	c.Annotations[cli.SIGHUPReloadAnnotation] = "true"
 	if c.Args == nil {
 		c.Args = noArguments
 	}
 	c.RunE = func(c *cobra.Command, args []string) error { return s.Serve(c.Context(), args) }
-	c.AddCommand(NewUnitCommand(k, a))
+	c.AddCommand(NewSystemdUnitCommand(k, a))
 	return c
 }
 
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return cli.RunGroup(c, args)
+		return cli.RunGroupCommand(c, args)
 	}
 	return nil
 }
 
 // MakeAdminCommand turns c into a command that calls a running server's admin socket.
 func MakeAdminCommand(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
-	s := k.ShareFlags(a, c, "config", "data", "admin")
+	s := k.AddFlagsToSubcommand(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		operator, err := s.AdminClient()
 		if err != nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// NewUnitCommand returns a server's systemd-unit command. The command ignores environment variables, because the unit will not
+// NewSystemdUnitCommand returns a server's systemd-unit command. The command ignores environment variables, because the unit will not
 // have them.
-func NewUnitCommand(k settings.Kind, a *program.Session) *cobra.Command {
+func NewSystemdUnitCommand(k settings.Kind, a *program.Session) *cobra.Command {
 	server := k.Name
 	words := cmp.Or(k.CommandName, k.Name)
 	first, _, _ := strings.Cut(words, " ")
@@ -60,15 +60,15 @@ the user dcann, that is the default instead.`,
 		if u.Watchdog > 0 { // keep these units' own quoting style, which scripts match on
 			u.Arguments = words + " --config " + settings.QuoteUnitArgs(file)
 		}
-		return PrintUnit(a, u)
+		return PrintSystemdUnit(a, u)
 	}
 	cli.RequireFlags(c, "config")
 	return c
 }
 
-// PrintUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT cannot
+// PrintSystemdUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT cannot
 // corrupt a unit file.
-func PrintUnit(a *program.Session, u settings.Unit) error {
+func PrintSystemdUnit(a *program.Session, u settings.Unit) error {
 	if a.Output != "json" || !a.OnCommandLine("output") {
 		return u.Write(a.Stdout)
 	}

@@ -52,9 +52,9 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	return PrintChangeResult(c.Session, result)
 }
 
-// Update is like Apply, but submits an update operation. The edit function modifies a copy of the current record, which must be
+// ApplyUpdate is like Apply, but submits an update operation. The edit function modifies a copy of the current record, which must be
 // of the given kind.
-func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
+func (c *Change) ApplyUpdate(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
 		if err := input.ExpectKind(history, kind); err != nil {
@@ -62,7 +62,7 @@ func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 		}
 		d := wallet.Update(history)
 		if err := edit(at, history, d.Record); err != nil {
-			return nil, program.ConfigError(err)
+			return nil, program.ClassifyConfigError(err)
 		}
 		if history.Lineage().Status == registry.Active && reflect.DeepEqual(d.Record, history.InForce()) {
 			c.Session.Say("WARNING: this update changes nothing in %s. It still counts towards the quotas", d.ID)
@@ -105,15 +105,15 @@ func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, cli
 		if err != nil {
 			return l, err
 		}
-		return l, c.Preview(ctx, at, d)
+		return l, c.PreviewAndConfirm(ctx, at, d)
 	}
 	beginTrust(c.Session)
 	return SignAndSubmit(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
 }
 
-// Preview shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the registry will
+// PreviewAndConfirm shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the registry will
 // reject it.
-func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error {
+func (c *Change) PreviewAndConfirm(ctx context.Context, at Context, d *wallet.Draft) error {
 	record := at.Inventory.History.InForce()
 	if d.Act != registry.Recover && !record.Entitled(at.Key.Public().Multikey()) {
 		return nil
@@ -129,10 +129,10 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 		return nil
 	}
 
-	if _, err := c.WarnOfOutage(ctx, at.Client, at.Inventory.History, d.Content, IdentityChangeAdvice); err != nil {
+	if _, err := c.WarnIfAccreditationWouldLapse(ctx, at.Client, at.Inventory.History, d.Content, IdentityChangeAdvice); err != nil {
 		return err
 	}
-	return c.Approve(ctx, e)
+	return c.ConfirmEffects(ctx, e)
 }
 
 // writeUnsigned drafts an operation with next, and writes it to a file for "dcann sign". It sends nothing.

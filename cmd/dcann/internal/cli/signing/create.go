@@ -71,8 +71,8 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 	return result, err
 }
 
-// AddStrandYesFlagHelp is the help of --yes for a command that adds a strand.
-const AddStrandYesFlagHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
+// YesFlagHelpForNewStrand is the help of --yes for a command that adds a strand.
+const YesFlagHelpForNewStrand = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
 // CheckProvider rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
 // With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect to the
@@ -89,7 +89,7 @@ func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) 
 		problem = "is not known to the registry"
 	case err != nil:
 		return fmt.Errorf("--provider: %w", err)
-	case !slices.Contains(render.DisplayFields(r).Roles, string(registry.RoleProvider)):
+	case !slices.Contains(render.DecodeFieldsForDisplay(r).Roles, string(registry.RoleProvider)):
 		problem = "is not an organisation with the role provider"
 	default:
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ShowDecisionResults prints the outcome of each of an operator's accreditation decisions. It returns an error if any was
+// PrintAccreditationOutcomes prints the outcome of each of an operator's accreditation decisions. It returns an error if any was
 // rejected or got no response.
-func ShowDecisionResults(s *program.Session, outcomes []accreditation.Outcome) error {
+func PrintAccreditationOutcomes(s *program.Session, outcomes []accreditation.Outcome) error {
 	counts := map[string]int{}
 	for _, o := range outcomes {
 		counts[o.Result]++

@@ -11,8 +11,8 @@ import (
 const IdentityChangeAdvice = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
-// ChangesIdentity reports whether the next operation changes an organisation's name, LEI, jurisdiction, roles or domain.
-func ChangesIdentity(history *registry.Replay, next registry.Content) bool {
+// IsIdentityChange reports whether the next operation changes an organisation's name, LEI, jurisdiction, roles or domain.
+func IsIdentityChange(history *registry.Replay, next registry.Content) bool {
 	if next.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
 		return false
 	}
@@ -28,11 +28,11 @@ func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, 
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnOfOutage calls Warn if the next operation would return an accredited organisation to pending status, and reports whether it
+// WarnIfAccreditationWouldLapse calls Warn if the next operation would return an accredited organisation to pending status, and reports whether it
 // warned. The gentler argument holds advice on avoiding the outage.
-func (p *Prompt) WarnOfOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
+func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
 	gentler string) (bool, error) {
-	if !ChangesIdentity(history, next) {
+	if !IsIdentityChange(history, next) {
 		return false, nil
 	}
 	if active, err := IsAccredited(ctx, c, history.Lineage().ID); err != nil || !active {

@@ -48,7 +48,7 @@ func findCreate(ctx context.Context, c *client.Client, create *registry.Operatio
 
 	for _, listed := range page.Organisations {
 		inUse := listed.Status == registry.Active && listed.Organisation != nil && listed.Organisation.Status != registry.OrgRevoked
-		shown := render.DisplayFields(listed)
+		shown := render.DecodeFieldsForDisplay(listed)
 		if !inUse || shown.Name != create.Record.Name || !slices.Equal(shown.Rotation, create.Record.Rotation) {
 			continue
 		}

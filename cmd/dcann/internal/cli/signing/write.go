@@ -58,7 +58,7 @@ func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 	}
 
 	l, err := d.Letter(at.Key, time.Unix(at.IssuedAt, 0))
-	return l, program.ConfigError(err)
+	return l, program.ClassifyConfigError(err)
 }
 
 // SignAndSubmit signs and submits an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
@@ -77,7 +77,7 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 		return wallet.Letter{}, client.Result{}, err
 	}
 	defer c.Close()
-	if err := proving.CheckRegistry(ctx, s, c); err != nil {
+	if err := proving.VerifyRegistryCheckpoint(ctx, s, c); err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
 
@@ -99,7 +99,7 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 		at.awaitZone = func() error { return s.AwaitZone(ctx) }
 
 		l, err := sub.Sign(ctx, at)
-		l.Command = cli.CommandLine(s.Args)
+		l.Command = cli.FormatCommandLine(s.Args)
 		l.Same = sub.RerunKey
 		return l, err
 	}

@@ -16,8 +16,8 @@ type Flags struct {
 	Class, Tags                    []string
 }
 
-// Add registers all of the strand flags on c.
-func (s *Flags) Add(c *cobra.Command) {
+// AddTo registers all of the strand flags on c.
+func (s *Flags) AddTo(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
 	f.StringVar(&s.Provider, "provider", "", "identifier of the vault provider")
@@ -35,8 +35,8 @@ func (s *Flags) AddMetadataFlags(c *cobra.Command) {
 	cli.RestrictFlagValues(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
-// AnyGiven reports whether --id, --provider or --path is set.
-func (s *Flags) AnyGiven() bool { return s.id != "" || s.Provider != "" || s.path != "" }
+// HasIDProviderOrPath reports whether --id, --provider or --path is set.
+func (s *Flags) HasIDProviderOrPath() bool { return s.id != "" || s.Provider != "" || s.path != "" }
 
 // Disclosure returns a freshly salted disclosure of the strand that the flags describe, or a usage error.
 func (s *Flags) Disclosure() (registry.Disclosure, error) {
@@ -57,8 +57,8 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 // Selector identifies one of a passport's strands, by name (--id) or by digest (--strand).
 type Selector struct{ ID, Digest string }
 
-// Add adds --id and --strand.
-func (w *Selector) Add(f *pflag.FlagSet) {
+// AddFlags adds --id and --strand.
+func (w *Selector) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&w.ID, "id", "", "strand name: a public strand, or one saved in your wallet directory")
 	f.StringVar(&w.Digest, "strand", "", "digest of the strand, instead of --id")
 }

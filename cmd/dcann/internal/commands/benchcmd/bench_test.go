@@ -234,7 +234,7 @@ func BenchmarkAppendCreate(b *testing.B) {
 
 // At a low rate, most connections' next request is due long after the run ends. The target has no address, so each request fails
 // immediately.
-func TestSlowLoadEndsOnTimeWithoutExtraRequests(t *testing.T) {
+func TestLowRateBenchmarkEndsOnTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		queue := &writeQueue{requests: make([][]byte, 100)}
@@ -249,7 +249,7 @@ func TestSlowLoadEndsOnTimeWithoutExtraRequests(t *testing.T) {
 
 // Six operations at two per second take three seconds. Idle connections must not prolong the run by waiting for their turn or for
 // the full duration.
-func TestSlowLoadEndsWhenOperationsRunOut(t *testing.T) {
+func TestLowRateBenchmarkEndsAfterLastOperation(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {

@@ -47,7 +47,7 @@ func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*
 		return p, nil // the target may be a baseline server that cannot answer queries
 	}
 
-	c, err := a.Network().ClientWith(client.Options{Timeout: a.Timeout, Retry: a.Retry})
+	c, err := a.Network().ClientWithOptions(client.Options{Timeout: a.Timeout, Retry: a.Retry})
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	c, err := f.app.Network().ClientWith(client.Options{Timeout: f.app.Timeout, Retry: max(f.app.Retry, time.Minute)})
+	c, err := f.app.Network().ClientWithOptions(client.Options{Timeout: f.app.Timeout, Retry: max(f.app.Retry, time.Minute)})
 	if err != nil {
 		return 0, err
 	}

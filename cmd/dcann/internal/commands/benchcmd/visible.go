@@ -146,7 +146,7 @@ func (v *visibility) find(ctx context.Context, a *program.Session, key string) e
 		return err
 	}
 
-	if v.sender, err = a.Network().ClientWith(client.Options{Timeout: a.Timeout}); err != nil {
+	if v.sender, err = a.Network().ClientWithOptions(client.Options{Timeout: a.Timeout}); err != nil {
 		return err
 	}
 	record, err := v.sender.Record(ctx, people.provider)

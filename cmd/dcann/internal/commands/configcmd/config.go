@@ -74,7 +74,7 @@ func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show 
 	var all []settings.CheckResult
 	wrong := 0
 	for _, file := range files {
-		checked := settings.Check(a, kinds, file)
+		checked := settings.CheckConfigFile(a, kinds, file)
 		if !show {
 			checked.Settings = nil
 		}
@@ -97,7 +97,7 @@ func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show 
 			for _, problem := range c.Problems {
 				fmt.Fprintln(w, " ", text.EscapeControls(problem))
 			}
-			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s settings.Setting) []string {
+			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s settings.EffectiveSetting) []string {
 				return []string{"  " + s.Name, s.From, s.Value}
 			})
 		}

@@ -118,7 +118,7 @@ func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*server.Part
 	audit := parts.Run
 	parts.Run = func(ctx context.Context) error {
 		if err := audit(ctx); err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
 		return s.Show(a.Progress(), func(w io.Writer) { _ = program.PrintLine(w, "%s", a.Summary()) })
 	}

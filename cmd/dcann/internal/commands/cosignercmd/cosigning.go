@@ -27,11 +27,11 @@ func (p *cosigning) Add(s *settings.Settings) {
 	f := s.Flags
 	s.AddNetworkFlags()
 	settings.AddPassphraseFlag(f)
-	p.zoneFlags.Add(f)
+	p.zoneFlags.AddTo(f)
 	f.StringVar(&p.key, "key", "", "Ed25519 cosigning key; use it for nothing else (dcann key new)")
 	f.StringVar(&p.name, "name", "", "key name: your host name and an optional path, such as example.org/witness")
 	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: the wallet's trust.txt)")
-	settings.Annotate(f, settings.IsPath, "key", "trust", "zone-root")
+	settings.AnnotateFlags(f, settings.IsPath, "key", "trust", "zone-root")
 }
 
 func (p *cosigning) loadKey(a *program.Session) error {
@@ -39,7 +39,7 @@ func (p *cosigning) loadKey(a *program.Session) error {
 	if err == nil {
 		p.cosigner, err = witness.NewCosigner(p.name, key)
 	}
-	return program.ConfigError(err)
+	return program.ClassifyConfigError(err)
 }
 
 // loadOwnKey calls loadKey, and ties the server's marker file to that key.

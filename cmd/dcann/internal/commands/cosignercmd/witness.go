@@ -24,7 +24,7 @@ var WitnessKind = settings.Kind{Name: "witness", DefaultAddress: "127.0.0.1:7410
 
 type witnessRole struct{ cosigning }
 
-func (r *witnessRole) Check(s *settings.Settings) error { return s.Require("key", "name") }
+func (r *witnessRole) Check(s *settings.Settings) error { return s.RequireNonEmpty("key", "name") }
 
 func (r *witnessRole) Load(s *settings.Settings) (err error) {
 	if err = r.loadZone(s); errors.Is(err, program.ErrNoZone) {

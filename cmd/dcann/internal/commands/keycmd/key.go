@@ -56,7 +56,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 
 func runShow(s *program.Session, name string) error {
 	file, _ := s.Keyring().KeyPath(name)
-	key, err := keyring.PeekKey(file)
+	key, err := keyring.ReadWithoutDecrypting(file)
 	if err == nil && key.Public.Multikey() == "" { // the public key is encrypted too
 		key, err = s.Keyring().DecryptKey(key)
 	}
@@ -87,12 +87,12 @@ func runList(s *program.Session) error {
 	var rows [][]string
 	for _, name := range names {
 		file, _ := s.Wallet.KeyFile(name)
-		key, err := keyring.PeekKey(file)
+		key, err := keyring.ReadWithoutDecrypting(file)
 		if err != nil {
 			return errtag.Usage(err)
 		}
 		views[name] = viewOf(key)
 		rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "encrypted: dcann key show opens it")})
 	}
-	return s.Show(views, func(w io.Writer) { program.PrintLabelled(w, 12, rows) })
+	return s.Show(views, func(w io.Writer) { program.PrintLabelledRows(w, 12, rows) })
 }

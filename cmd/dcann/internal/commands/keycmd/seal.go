@@ -96,7 +96,7 @@ func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, 
 			return nil, false, fmt.Errorf("%s is not a regular file", file)
 		}
 
-		k, err := keyring.PeekKey(file)
+		k, err := keyring.ReadWithoutDecrypting(file)
 		if err == nil && k.Encrypted && k.Public.Multikey() != "" {
 			return nil, false, fmt.Errorf("%s has an OpenSSH passphrase: change it with ssh-keygen -p", file)
 		} else if err == nil {
@@ -136,7 +136,7 @@ func rewriteKeys(s *program.Session, keys []keyring.KeyFile, did string, content
 		if err != nil {
 			return err
 		}
-		if err := fileowner.Copy(file, before); err != nil && fileowner.Of(before) != os.Geteuid() {
+		if err := fileowner.CopyOwnership(file, before); err != nil && fileowner.Of(before) != os.Geteuid() {
 			s.Say("WARNING: %s is now owned by your user, since its previous owner could not be kept: %v", file, err)
 		}
 

@@ -79,7 +79,7 @@ func runBackupList(ctx context.Context, a *program.Session, o backupListOptions,
 	if where.Dir == "" {
 		return errtag.Usagef("dcann backup list expects DIR or a bucket, or a --config with the setting backup-dir")
 	}
-	in := backups.Input{Env: backupflags.Env(a, where)}
+	in := backups.Input{Env: backupflags.NewBackupEnv(a, where)}
 	defer in.Close()
 	catalog, err := in.List(ctx, where.Dir)
 	if err != nil {

@@ -38,7 +38,7 @@ exit code is 1 if the backup is truncated or modified.`,
 				return err
 			}
 
-			in, err := identities.Input(a, settings).Open(c.Context(), args[0])
+			in, err := identities.NewBackupInput(a, settings).Open(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -67,7 +67,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 		return ofConnector(ctx, a, in)
 	}
 
-	p := a.Progress("verify")
+	p := a.NewProgress("verify")
 	h, err := archive.Verify(p.Reader(in, size))
 	p.End()
 	if err != nil {

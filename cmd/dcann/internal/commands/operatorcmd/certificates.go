@@ -58,7 +58,7 @@ every node has loaded its new files, and you can take the next step.`,
 }
 
 func showStoredCertificates(a *program.Session, dir string) error {
-	stored, err := provision.Certificates(provisionEnv(a), dir)
+	stored, err := provision.ReadNodeCertificates(provisionEnv(a), dir)
 	if err != nil {
 		return err
 	}

@@ -117,7 +117,7 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 		}
 		rows = append(rows, []string{n.Name, text})
 	}
-	program.PrintLabelled(w, 12, rows)
+	program.PrintLabelledRows(w, 12, rows)
 
 	what := "hashes"
 	if r.Full {

@@ -96,7 +96,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 	op.backups = &backups
 	op.name = config.Name
 	op.Address = cmp.Or(o.admin, config.Admin, "unix:"+filepath.Join(config.Data, "admin.sock"))
-	if op.Address == node.AdminOff {
+	if op.Address == node.AdminSocketDisabled {
 		return nil, errtag.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin socket", o.file, config.Admin)
 	}
 	if !strings.HasPrefix(op.Address, "unix:") {

@@ -141,7 +141,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	}
 
 	i.domain = strings.TrimSuffix(strings.ToLower(input.CleanToken(i.domain)), ".")
-	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
+	if logsigner.CheckOriginHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
 		return "", errtag.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
 	if i.servers, err = provision.ParseServers(i.nodes, i.domain); err != nil {

@@ -41,11 +41,11 @@ func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 		return err
 	}
 	if err := country.PublishZone(); err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	archives, err := country.BuildArchives(func(configFile string) error {
-		if c := settings.Check(s, []settings.Kind{nodeKind}, configFile); len(c.Problems) > 0 {
+		if c := settings.CheckConfigFile(s, []settings.Kind{nodeKind}, configFile); len(c.Problems) > 0 {
 			return errtag.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
 		return nil

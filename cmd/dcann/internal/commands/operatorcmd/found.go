@@ -42,7 +42,7 @@ contains any registry's backups, or cannot be listed.`,
 			return err
 		}
 		if settings.Dir != "" {
-			if err := backups.CheckNoRegistryBackups(ctx, backupflags.Env(a, settings), settings.Dir); err != nil {
+			if err := backups.CheckNoRegistryBackups(ctx, backupflags.NewBackupEnv(a, settings), settings.Dir); err != nil {
 				return fmt.Errorf("nothing was founded, because %w", err)
 			}
 			a.Say("%s has no backups of an earlier registry", settings.Dir)

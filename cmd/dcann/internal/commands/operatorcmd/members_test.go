@@ -32,7 +32,7 @@ func TestRemoveMemberDeterminesOutcomeAfterLostResponse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var tries atomic.Int32
-				address := serveNode(t, adminrpc.Handle(func(r *http.Request) (any, error) {
+				address := serveNode(t, adminrpc.JSONHandler(func(r *http.Request) (any, error) {
 					if r.URL.Path == wire.PathCluster {
 						return test.overview, nil
 					}

@@ -72,9 +72,9 @@ func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multike
 	inDoubt := slices.Concat(dropped, promoted)
 	unlisted = slices.DeleteFunc(unlisted, func(key jws.Multikey) bool { return !slices.Contains(inDoubt, key) })
 	if keep := slices.Concat(listFlag("--accreditation", dropped), listFlag("--service", unlisted)); keep != nil {
-		a.Say("to keep these keys as they are: %s", cli.CommandLine(slices.Concat(a.Args, keep)))
+		a.Say("to keep these keys as they are: %s", cli.FormatCommandLine(slices.Concat(a.Args, keep)))
 	}
-	a.Say("if you mean it: %s", cli.CommandLine(slices.Concat(a.Args, listFlag("--withdraw", dropped), listFlag("--promote", promoted))))
+	a.Say("if you mean it: %s", cli.FormatCommandLine(slices.Concat(a.Args, listFlag("--withdraw", dropped), listFlag("--promote", promoted))))
 	return errtag.Usagef("nothing was signed: --accreditation and --service are whole lists, and a key is removed or promoted only " +
 		"if --withdraw or --promote names it")
 }

@@ -13,7 +13,7 @@ func provisionEnv(s *program.Session) provision.Env {
 		Now:             s.Now,
 		Notify:          s.Say,
 		Keys:            s.Keyring(),
-		ReadConfig:      nodeconfig.ReadConfig,
+		ReadConfig:      nodeconfig.ReadConfigFromFileOnly,
 		ParseConfig:     nodeconfig.ParseConfig,
 		RawSettings:     settings.ReadRawValues,
 		ReferencedFiles: nodeconfig.InputFiles,

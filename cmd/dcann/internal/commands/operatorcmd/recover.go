@@ -79,7 +79,7 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 		return err
 	}
 
-	check := func(survivor node.Survivor) error {
+	check := func(survivor node.SurvivorInfo) error {
 		if !o.ignoreBackups {
 			if err := compareWithBackups(ctx, a, settings, config, survivor); err != nil {
 				return err
@@ -94,7 +94,7 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 		return fmt.Errorf("%w; add --force to continue anyway", err)
 	}
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	without := "as before"

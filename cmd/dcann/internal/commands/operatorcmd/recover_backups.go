@@ -16,8 +16,8 @@ import (
 
 // compareWithBackups returns an error if the backups may contain writes that would be lost by recovering from the surviving node.
 func compareWithBackups(ctx context.Context, a *program.Session, where settings.BackupSettings, config node.Config,
-	survivor node.Survivor) error {
-	if node.HasBackupHold(config, restore.CurrentTimelineID(survivor.Timelines)) {
+	survivor node.SurvivorInfo) error {
+	if node.IsBehindItsBackups(config, restore.CurrentTimelineID(survivor.Timelines)) {
 		return errors.New("nothing was changed, because this node has seen backups with writes that it lacks. " +
 			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are from a test restore, add --ignore-backups")
 	}
@@ -28,7 +28,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 		return nil
 	}
 
-	in := backups.Input{Env: backupflags.Env(a, where)}
+	in := backups.Input{Env: backupflags.NewBackupEnv(a, where)}
 	defer in.Close()
 	catalog, err := in.List(ctx, where.Dir)
 	if err != nil {
@@ -36,7 +36,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)
 	}
 
-	files := catalog.WithSeriesPrefix(backups.RegistrySeries(survivor.Country, ""))
+	files := catalog.WithSeriesPrefix(backups.RegistrySeriesName(survivor.Country, ""))
 	timelines := files.Timelines()
 	if t, found := timelineAhead(timelines, survivor); found {
 		return fmt.Errorf("nothing was changed, because %s has writes that this node lacks: the node ends at Raft index %d of term %d, "+
@@ -45,7 +45,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 			catalog, survivor.Index, survivor.Term, t, t.Index)
 	}
 
-	if b, found := lastStaleBackup(files, backups.RegistrySeries(survivor.Country, config.Name)); found {
+	if b, found := lastStaleBackup(files, backups.RegistrySeriesName(survivor.Country, config.Name)); found {
 		return fmt.Errorf("nothing was changed, because the stale backup %s may have writes that this node lacks. "+
 			"dcann restore --rehearse prints the index that the backups reach. If that is above %d, restore them. "+
 			"Otherwise add --ignore-backups", b.Path(), survivor.Index)
@@ -74,7 +74,7 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 // timelineAhead returns a timeline whose backups have entries that the surviving node lacks. As in Raft, a higher term is ahead
 // even with a lower index. Two kinds of timeline are skipped: ancestors of the survivor's timeline, and those whose backups are
 // older than the backups of the survivor's timeline.
-func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
+func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.TimelineIDs(survivor.Timelines)
 

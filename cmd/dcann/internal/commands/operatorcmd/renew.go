@@ -85,7 +85,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		case drop:
 			done, err = d.DropOldAuthorities()
 		default:
-			done, err = d.Renew(names, time.Duration(days)*24*time.Hour)
+			done, err = d.RenewCertificates(names, time.Duration(days)*24*time.Hour)
 		}
 		if err != nil {
 			return err

@@ -70,9 +70,9 @@ old-data-TIME.`,
 }
 
 func runReset(a *program.Session, config node.Config) error {
-	oldData, err := node.Reset(config)
+	oldData, err := node.ResetData(config)
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	shown := map[string]string{"oldData": oldData}
@@ -89,7 +89,7 @@ func runReset(a *program.Session, config node.Config) error {
 func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
 	op, err := from.client(a, c)
 	if err == nil {
-		err = retry.Run(c.Context(), a.RetryPolicy(retry.On(registry.Unavailable)), func() error {
+		err = retry.Run(c.Context(), a.RetryPolicy(retry.IfErrorIs(registry.Unavailable)), func() error {
 			o, err := op.overview(c.Context())
 			hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
 			if err == nil && (!hasData || o.Leader == "" || o.Removed) {
@@ -108,7 +108,7 @@ func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error 
 func runPurge(a *program.Session, config node.Config, check func() error) error {
 	deleted, err := node.PurgeOldData(config, check)
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	if len(deleted) == 0 {

@@ -33,7 +33,7 @@ type restoreOptions struct {
 	noChanges  bool
 	unverified bool
 	ignoreDir  bool
-	trust      restore.Trust
+	trust      restore.TrustConfig
 }
 
 func NewRestoreCommand(a *program.Session) *cobra.Command {
@@ -183,15 +183,15 @@ func warnOfLostSettings(a *program.Session, config node.Config, restored archive
 
 // restore unpacks a backup into config's data directory, and replays the change files that follow it.
 func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (restore.Result, error) {
-	unpacking := a.Progress("restore")
-	replaying := a.Progress("change files")
+	unpacking := a.NewProgress("restore")
+	replaying := a.NewProgress("change files")
 	r := restore.Restore{RestoreSelector: &o.RestoreSelector, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
 		Progress: replaying.Count}
-	r.Unpack = func(in *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error) {
+	r.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoreDraft, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
 		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.SetBytes, Prepare: prepare})
-		return h, program.ConfigError(in.Cause(err))
+		return h, program.ClassifyConfigError(in.Cause(err))
 	}
 
 	done, err := r.Run(ctx)

@@ -26,8 +26,8 @@ import (
 
 // trustOf returns the keys that a restore trusts, based on the flags and on the node's settings, which may be zero. Key sources
 // that need the network or a passphrase come last.
-func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restore.Trust, error) {
-	trust := restore.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", IsTestRestore: o.IsTestRestore, Unverified: o.unverified}
+func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restore.TrustConfig, error) {
+	trust := restore.TrustConfig{HasKey: config.CheckpointKey != "" || a.TrustFile != "", IsTestRestore: o.IsTestRestore, Unverified: o.unverified}
 	if a.TrustFile != "" {
 		keys, hasQuorum, err := readLogKeys(a.TrustFile)
 		if err != nil {
@@ -47,7 +47,7 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 	if keyFile == "" && config.Dev {
 		keyFile = filepath.Join(config.Data, node.CheckpointKeyFile)
 	}
-	trust.Keys = append(trust.Keys, ownKey(keyFile, keyring.PeekKey), policyKeys(config.Policy), zoneKeys(config),
+	trust.Keys = append(trust.Keys, ownKey(keyFile, keyring.ReadWithoutDecrypting), policyKeys(config.Policy), zoneKeys(config),
 		ownKey(keyFile, a.Keyring().OpenKey))
 	return trust, nil
 }
@@ -62,7 +62,7 @@ func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 		return keys, false, nil
 	}
 
-	text, err := program.ReadTrust(value)
+	text, err := program.ReadTrustFile(value)
 	if err != nil {
 		return nil, false, err
 	}

@@ -64,7 +64,7 @@ func (r restoredState) findings(done restore.Result, unverified bool) backups.Te
 			r.Country, r.Created.Format(time.RFC3339), r.Position, r.Passports, r.Organisations, r.Reached, r.LeftOut),
 		Details:        r,
 		RecoveryPoints: []backups.RecoveryPoint{point},
-		Registry:       &backups.RegistryMetrics{KeyChecked: r.KeyChecked, RecoveryPoint: point.Time, OmittedWrites: r.LeftOut},
+		Registry:       &backups.RegistryTestRestoreMetrics{KeyChecked: r.KeyChecked, RecoveryPoint: point.Time, OmittedWrites: r.LeftOut},
 	}
 	if !r.KeyChecked {
 		found.Summary += "; key not checked"
@@ -117,7 +117,7 @@ func (r *restoredState) inspect(ctx context.Context, data string) (err error) {
 		}
 	}
 
-	counts := store.Counts()
+	counts := store.RecordCounts()
 	for _, n := range counts.Passports {
 		r.Passports += n
 	}

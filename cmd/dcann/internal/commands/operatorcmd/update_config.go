@@ -91,13 +91,13 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 
 	texts := map[string][]byte{}
 	for _, path := range paths {
-		text, changed, err := provision.SettingsWithVoters(provisionEnv(a), path, voters, cluster)
+		text, changed, err := provision.RenderSettingsWithVoters(provisionEnv(a), path, voters, cluster)
 		if err != nil {
 			return fmt.Errorf("%w; no file was changed", err)
 		}
 		if changed && onReadOnlyMount(path) {
 			return errtag.Usagef("%s is mounted read-only: where it comes from, run %s",
-				path, updateAtSource(provision.PeerList(voters)))
+				path, updateAtSource(provision.FormatPeerList(voters)))
 		}
 		if changed {
 			texts[path] = text
@@ -112,7 +112,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 	}
 
 	return a.Show(map[string][]string{"voters": provision.FormatPeers(voters), "updated": updated}, func(w io.Writer) {
-		_ = program.PrintLine(w, "voters: %s", provision.PeerList(voters))
+		_ = program.PrintLine(w, "voters: %s", provision.FormatPeerList(voters))
 		for _, path := range paths {
 			if texts[path] != nil {
 				_ = program.PrintLine(w, "%s: updated", path)

@@ -11,7 +11,7 @@ import (
 )
 
 // clusterVersionFor picks the highest cluster version that all members support. It needs recent contact with each of them.
-func TestUpgradePicksHighestVersionAllMembersSupport(t *testing.T) {
+func TestUpgradeSelectsHighestCommonClusterVersion(t *testing.T) {
 	t.Parallel()
 	millis := func(d time.Duration) *int64 {
 		n := d.Milliseconds()

@@ -52,7 +52,7 @@ func (x *examiner) open(s *program.Session) error {
 
 // list reads all organisations, and shows its progress on a terminal.
 func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
-	progress := x.session.Progress(organisationsRead)
+	progress := x.session.NewProgress(organisationsRead)
 	defer progress.End()
 	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.Count(count, 0) })
 }
@@ -100,7 +100,7 @@ dcann submit, waits until the update's signed time, and then sends it together w
 
 ` + ownerHelp + `
 
-` + lists.Help + `
+` + lists.InputHelpText + `
 
 From a list, the command accredits the pending organisations that pass the check. It rejects one
 whose owner may have changed. A row from dcann org queue is rejected if the record has changed since
@@ -131,7 +131,7 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 		return err
 	}
 
-	one := handedIn || lists.IsSingleRecord(s, args, o.list)
+	one := handedIn || lists.IsSingleRecordRequest(s, args, o.list)
 	switch {
 	case (o.keyFile == "") == (o.unsigned == ""):
 		return errtag.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
@@ -231,7 +231,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 		if err != nil {
 			return err
 		}
-		return signing.ShowDecisionResults(o.session, outcomes)
+		return signing.PrintAccreditationOutcomes(o.session, outcomes)
 	}
 
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
@@ -248,7 +248,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
 	unreviewed := o.prompt.Session.Yes && o.unsigned == ""
-	if unreviewed && asked.IsFirstApplication() && !asked.IsUnpublishedUpdate() { // there is no change to point out
+	if unreviewed && asked.IsFirstApplication() && !asked.IsUnsubmittedUpdate() { // there is no change to point out
 		o.confirmed = asked.Summary()
 	} else {
 		for _, line := range asked.Describe(o.epoch) {
@@ -261,8 +261,8 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	}
 	switch err := e.Check.Err(); {
 	case err == nil:
-	case asked.IsUnpublishedUpdate() && asked.IsDomainUnchanged(): // only warn, because the operator has accepted this domain before
-	case asked.IsUnpublishedUpdate():
+	case asked.IsUnsubmittedUpdate() && asked.IsDomainUnchanged(): // only warn, because the operator has accepted this domain before
+	case asked.IsUnsubmittedUpdate():
 		return d, fmt.Errorf("%w. Nothing is signed. The domain must confirm the organisation before you can approve its update", err)
 	default:
 		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
@@ -279,7 +279,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 		return d, err
 	}
 
-	d = asked.Decide(accreditation.Approved, o.epoch, e.Warnings())
+	d = asked.NewDecision(accreditation.Approved, o.epoch, e.Warnings())
 	d.Reason = o.reason
 	return d, nil
 }

@@ -51,7 +51,7 @@ func headColumn(columns []string, row table.Row) int {
 
 	for i, heading := range columns {
 		heading, _, _ = strings.Cut(heading, ";") // a semicolon-separated spreadsheet may append another heading
-		if !strings.EqualFold(input.Trim(heading), accreditation.HeadColumn) {
+		if !strings.EqualFold(input.TrimSpaceAndQuotes(heading), accreditation.HeadColumn) {
 			continue
 		}
 		if len(opIDsIn(row.Cell(i))) > 0 || isFromQueue(columns, row) {

@@ -66,7 +66,7 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 // respond.
 func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	if a.asked, err = accreditation.FetchApplication(ctx, x.client, a.ID); err != nil {
-		a.Fail(err)
+		a.RecordFailure(err)
 		if a.Result == accreditation.NoResponse {
 			return err
 		}
@@ -77,16 +77,16 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	a.Name = a.entry.Name
 	switch {
 	case accreditation.IsApplicant(a.entry.Accreditation) && a.entry.Waits == "":
-		a.Fail(errors.New("the application was declined: to reverse that, accredit it individually"))
+		a.RecordFailure(errors.New("the application was declined: to reverse that, accredit it individually"))
 	case a.entry.Accreditation.Status == registry.OrgSuspended && a.entry.Waits == "":
-		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
+		a.RecordFailure(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.AlreadyAccredited
 	case a.lostHead:
-		a.Fail(errors.New("the row has lost its head cell, so the record may have changed since the list was made: " +
+		a.RecordFailure(errors.New("the row has lost its head cell, so the record may have changed since the list was made: " +
 			"export the queue again, and keep that column"))
 	case slices.ContainsFunc(a.heads, func(head string) bool { return head != string(a.entry.Head) }):
-		a.Fail(errors.New("the organisation's record has changed since the list was made: " +
+		a.RecordFailure(errors.New("the organisation's record has changed since the list was made: " +
 			"review the current record before you accredit it"))
 	}
 	return nil
@@ -144,7 +144,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, a
 			sent = sent[1:]
 		}
 	}
-	return signing.ShowDecisionResults(o.session, outcomes)
+	return signing.PrintAccreditationOutcomes(o.session, outcomes)
 }
 
 // finish writes the approvals to the --unsigned file. Without that flag, it prompts, then signs and sends them.
@@ -180,7 +180,7 @@ func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {
 		return nil, err
 	}
-	if err := proving.CheckRegistry(ctx, s, c); err != nil {
+	if err := proving.VerifyRegistryCheckpoint(ctx, s, c); err != nil {
 		return nil, err
 	}
 	return f.Send(ctx, c, s.Say, func(_ int64, refusal error) error { return refusal })

@@ -67,7 +67,7 @@ func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error
 		return errtag.Usagef("--http: %w", err)
 	}
 	defer listener.Close()
-	link, err := d.WriteLink(listener.Addr())
+	link, err := d.WriteLinkFile(listener.Addr())
 	if err != nil {
 		return err
 	}

@@ -119,8 +119,8 @@ func runList(ctx context.Context, opts *listOptions) error {
 
 	return s.Show(found, func(w io.Writer) {
 		for _, r := range found.Organisations {
-			line := render.OrganisationLine(r)
-			if r.Organisation != nil && r.Organisation.Status == registry.OrgActive && len(render.DisplayFields(r).Uses) > len(r.AccreditedUses) {
+			line := render.FormatOrganisationLine(r)
+			if r.Organisation != nil && r.Organisation.Status == registry.OrgActive && len(render.DecodeFieldsForDisplay(r).Uses) > len(r.AccreditedUses) {
 				line += "  (a use waits for accreditation)"
 			}
 			_ = program.PrintLine(w, "%s", line)
@@ -136,7 +136,7 @@ const organisationsRead = "organisations read"
 
 // fetchPages fetches and concatenates the pages that q selects, showing progress on a terminal.
 func fetchPages(ctx context.Context, s *program.Session, c *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
-	progress := s.Progress(organisationsRead)
+	progress := s.NewProgress(organisationsRead)
 	defer progress.End()
 
 	found := wire.OrganisationPage{Organisations: []wire.Record{}}

@@ -106,7 +106,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 
 // canonicalRole maps "company", the manual's term, to the role name "recipient".
 func canonicalRole(typed string) string {
-	if strings.EqualFold(input.Trim(typed), "company") {
+	if strings.EqualFold(input.TrimSpaceAndQuotes(typed), "company") {
 		return string(registry.RoleRecipient)
 	}
 	return typed

@@ -60,7 +60,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	defer reg.Close()
 
 	search := statusSearch{key: key, names: map[registry.OpID]string{}, latest: map[registry.ID]*signedStatus{}}
-	progress := s.Progress("entries of the log")
+	progress := s.NewProgress("entries of the log")
 	err = reg.Events(ctx, client.Follow{}, func(e wire.Event) error {
 		progress.Count(int(e.Position), 0)
 		return search.add(e)

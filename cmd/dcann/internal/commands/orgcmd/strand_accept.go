@@ -86,9 +86,9 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 	f.StringVar(&opts.keyFile, "key", "", "the provider's signing key file")
 	f.StringVar(&opts.kid, "kid", "", "ID of that key in the provider's record (default: detected)")
 	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: from the strand)")
-	opts.Selector.Add(f)
+	opts.Selector.AddFlags(f)
 	f.Lookup("strand").Usage = "disclosure or digest of the strand, instead of --id"
-	opts.list.Add(f)
+	opts.list.AddTo(f)
 	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the strand column (default: detected)")
 	if accepted {
 		f.StringVar(&opts.path, "path", "", "the path that you assigned to the holder; any other path is rejected")
@@ -121,7 +121,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if err := opts.list.CheckColumnFlags(s, opts.args); err != nil {
 		return err
 	}
-	if !lists.IsSingleRecord(s, opts.args, opts.list) {
+	if !lists.IsSingleRecordRequest(s, opts.args, opts.list) {
 		return acceptMany(ctx, opts)
 	}
 
@@ -181,7 +181,7 @@ func (o *acceptOptions) strandRef() (strandRef, error) {
 	if err == nil && ref.Text == "" && o.provider == "" {
 		return ref, errtag.Usagef("--strand needs --provider: a strand's digest does not name its provider")
 	}
-	return ref, program.ConfigError(err)
+	return ref, program.ClassifyConfigError(err)
 }
 
 // checkedStrand finds the strand of a single passport, and compares its path with --path.

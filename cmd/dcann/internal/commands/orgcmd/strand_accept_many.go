@@ -23,7 +23,7 @@ import (
 const acceptListHelp = `Select a public strand with --id. Select any strand with --strand, using the disclosure from
 dcann strand add, or its digest together with --provider.
 
-` + lists.Help + `
+` + lists.InputHelpText + `
 
 Each row's strand comes from --id, or from a column with disclosures, digests or names; digests need
 --provider. Results are printed as by dcann resolve, including -o csv and --out. A rejected row does
@@ -103,7 +103,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 		return err
 	}
 	defer s.client.Close()
-	if err := proving.CheckRegistry(ctx, session, s.client); err != nil {
+	if err := proving.VerifyRegistryCheckpoint(ctx, session, s.client); err != nil {
 		return err
 	}
 	if opts.provider != "" {
@@ -171,7 +171,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 
 	// A list may have both a digest column and a disclosure column. When paths are checked, prefer disclosures, because a digest
 	// does not reveal a private strand's path.
-	wanted := []table.Column{digests, disclosures}
+	wanted := []table.ColumnSpec{digests, disclosures}
 	if s.opts.hasPathColumn {
 		slices.Reverse(wanted)
 	}
@@ -203,7 +203,7 @@ func (s *accepting) findPathColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 
-	if s.pathColumn, err = l.Table.FindColumn(table.Column{What: "paths", Flag: "--path-column", FlagValue: s.opts.pathColumn}); err != nil {
+	if s.pathColumn, err = l.Table.FindColumn(table.ColumnSpec{What: "paths", Flag: "--path-column", FlagValue: s.opts.pathColumn}); err != nil {
 		return errtag.Usagef("%s: %v", l.Name, err)
 	}
 	return nil

@@ -68,7 +68,7 @@ A gate does this automatically.`,
 	f.StringSliceVar(&opts.remove, "remove", nil, "IDs of keys to remove; a key that is not retired counts as stolen")
 	opts.add(f)
 	f.Lookup("endpoint").Usage += "; replaces all endpoints"
-	recordcmd.MakeChangeCommand(c, &opts.Change, recordcmd.ChangeSyntax{AllowUnsigned: true}, func(ctx context.Context) error {
+	recordcmd.MakeChangeCommand(c, &opts.Change, recordcmd.ChangeCommandOptions{AllowUnsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
 	return c
@@ -131,7 +131,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		return opts.warnIfUnreachable(ctx, endpoint)
 	}
 
-	if err := opts.Update(ctx, registry.Organisation, edit); err != nil {
+	if err := opts.ApplyUpdate(ctx, registry.Organisation, edit); err != nil {
 		return err
 	}
 

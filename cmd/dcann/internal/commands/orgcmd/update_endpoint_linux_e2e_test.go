@@ -16,7 +16,7 @@ import (
 )
 
 // Go reads SSL_CERT_FILE only once, so no earlier test in this package may verify a certificate against the system CAs.
-func TestProbeTrustsSystemCAsDespiteCAFlag(t *testing.T) {
+func TestGateProbeUsesSystemRootsEvenWithCustomCA(t *testing.T) {
 	gate := httptest.NewTLSServer(http.NotFoundHandler())
 	defer gate.Close()
 	registryCA, err := peer.NewAuthority("registry", time.Now())

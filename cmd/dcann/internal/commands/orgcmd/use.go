@@ -38,7 +38,7 @@ func parseUse(s string) (registry.Purpose, error) {
 	}
 	for _, part := range parts[1:] {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
-		name = strings.ToLower(input.Trim(name))
+		name = strings.ToLower(input.TrimSpaceAndQuotes(name))
 		value = input.NormaliseDays(value)
 		if name == "frequency" {
 			value = input.NormaliseFrequency(value)

@@ -44,8 +44,8 @@ dcann strand add.`,
 	opts.keys.addFlags(f)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	f.StringVar(&opts.country, "country", "", "country to create the passport in (default: the registry's)")
-	opts.strand.Add(c)
-	c.Annotations[cli.YesHelpAnnotation] = signing.AddStrandYesFlagHelp
+	opts.strand.AddTo(c)
+	c.Annotations[cli.YesHelpAnnotation] = signing.YesFlagHelpForNewStrand
 	cli.RequireFlags(c, "rotation")
 	return c
 }
@@ -57,7 +57,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 	var disclosures []registry.Disclosure
-	if opts.strand.AnyGiven() {
+	if opts.strand.HasIDProviderOrPath() {
 		d, err := opts.strand.Disclosure()
 		if err != nil {
 			return err

@@ -45,7 +45,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	}
 
 	at := s.Now()
-	agreed, lastChance, handedIn := f.UpdateSendWindow()
+	agreed, lastChance, handedIn := f.SubmissionWindow()
 	if !handedIn {
 		at = opts.sendingAt(at)
 	} else if opts.sendIn > 0 {
@@ -86,7 +86,7 @@ func submitDecisions(ctx context.Context, s *program.Session, file string, text 
 		return err
 	}
 	defer c.Close()
-	if err := proving.CheckRegistry(ctx, s, c); err != nil {
+	if err := proving.VerifyRegistryCheckpoint(ctx, s, c); err != nil {
 		return err
 	}
 
@@ -97,5 +97,5 @@ func submitDecisions(ctx context.Context, s *program.Session, file string, text 
 	if err != nil {
 		return err
 	}
-	return signing.ShowDecisionResults(s, outcomes)
+	return signing.PrintAccreditationOutcomes(s, outcomes)
 }

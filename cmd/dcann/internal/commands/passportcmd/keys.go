@@ -52,7 +52,7 @@ everything that it signed.`,
 	opts.keys.addFlags(c.Flags())
 	c.Flags().StringSliceVar(&opts.remove, "remove", nil, "IDs of listed keys to remove")
 	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "IDs of listed keys to retire")
-	form := recordcmd.ChangeSyntax{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true}
+	form := recordcmd.ChangeCommandOptions{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true}
 	return recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
 }
 
@@ -61,7 +61,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		return errtag.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
 	}
 	s := opts.change.Session
-	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {
+	return opts.change.ApplyUpdate(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {
 		edit := signing.KeyEdit{Remove: opts.remove, Retire: opts.retire, At: s.NowUnix(), Add: opts.keys.additions()}
 		return signing.EditKeys(s, r, history.Operations(), edit)
 	})
@@ -96,7 +96,7 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 	}
 	opts.choice.AddFlags(c.Flags())
 	opts.keys.addFlags(c.Flags())
-	form := recordcmd.ChangeSyntax{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true, KeyHelp: ", from the current rotation"}
+	form := recordcmd.ChangeCommandOptions{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true, KeyHelp: ", from the current rotation"}
 	recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
 	cli.RequireFlags(c, "rotation")
 	return c
@@ -104,8 +104,8 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 
 func runRotate(ctx context.Context, opts *rotateOptions) error {
 	s := opts.change.Session
-	return opts.change.Update(ctx, registry.Passport, func(at signing.Context, history *registry.Replay, r *registry.Record) error {
-		if err := opts.choice.Edit(s, history, r, opts.keys.additions()...); err != nil {
+	return opts.change.ApplyUpdate(ctx, registry.Passport, func(at signing.Context, history *registry.Replay, r *registry.Record) error {
+		if err := opts.choice.EditKeys(s, history, r, opts.keys.additions()...); err != nil {
 			return err
 		}
 

@@ -35,7 +35,7 @@ func runList(s *program.Session) error {
 	}
 	list, damage := walletdir.ListPassports(s.Wallet)
 	for _, p := range list {
-		p.Registry = outbound.Redact(p.Registry)
+		p.Registry = outbound.RedactURLsInText(p.Registry)
 	}
 	if len(list) == 0 && damage == nil {
 		s.Say("the wallet directory %s has no passport: see dcann wallet init, or dcann wallet recover", s.Wallet)
@@ -56,7 +56,7 @@ func writePassports(w io.Writer, list []*walletdir.Passport) {
 		}
 
 		row := []string{id, string(p.Status) + text.PrefixIfSet(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
-			strings.Join(p.Strands, ","), outbound.Redact(p.Registry)}
+			strings.Join(p.Strands, ","), outbound.RedactURLsInText(p.Registry)}
 		for i := range row {
 			row[i] = cmp.Or(row[i], "-")
 		}

@@ -57,7 +57,7 @@ invalidates what they signed. --keep-keys keeps all others, as after your own mi
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
 	opts.choice.AddFlags(f)
 	opts.keys.addFlags(f)
-	form := recordcmd.ChangeSyntax{DIDFromWallet: true, AllowUnsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
+	form := recordcmd.ChangeCommandOptions{DIDFromWallet: true, AllowUnsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
 	return recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
 

@@ -28,7 +28,7 @@ type showOptions struct {
 
 // bind adds --key, the optional DID argument and the run function to c.
 func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
-	c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyKeyHelp)
+	c.Flags().StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelpForReads)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if opts.record, err = recordcmd.DIDArgument(opts.session, args); err != nil {
 			return err
@@ -85,7 +85,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 		Granted []listedStrand `json:"granted,omitempty"`
 	}{Record: r}
 	kept, _ := s.Wallet.Strands(r.ID) // strandsOf reports the error
-	_, hasKey := signing.FindWalletKey(s, render.DisplayFields(r).Rotation)
+	_, hasKey := signing.FindWalletKey(s, render.DecodeFieldsForDisplay(r).Rotation)
 	mayKnowPrivate := opts.keyFile != "" || hasKey || kept != nil
 	if r.Kind == registry.Passport && r.Status == registry.Active && mayKnowPrivate {
 		list, _, err := strandsOf(ctx, s, c, r, opts.keyFile)
@@ -112,5 +112,5 @@ func writePrivateStrands(w io.Writer, list []listedStrand) {
 		rows = append(rows, []string{"    " + s.ID, "at " + s.Vault + ", " + s.state()},
 			[]string{"", strings.Join(slices.Concat(s.Class, s.Tags), " ")})
 	}
-	program.PrintLabelled(w, 16, rows)
+	program.PrintLabelledRows(w, 16, rows)
 }

@@ -39,7 +39,7 @@ func (o *signOptions) parseTime(now time.Time) (err error) {
 		return errtag.Usagef("give --send-in or --send-at, but not both")
 	}
 
-	o.agreed, err = time.Parse(time.RFC3339, strings.Replace(input.Trim(o.sendAt), " ", "T", 1))
+	o.agreed, err = time.Parse(time.RFC3339, strings.Replace(input.TrimSpaceAndQuotes(o.sendAt), " ", "T", 1))
 	if err != nil {
 		return errtag.Usagef("--send-at %q: expected a time with seconds and a time zone, such as 2030-01-31T12:00:00Z", o.sendAt)
 	}
@@ -98,7 +98,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err := opts.parseTime(s.Now()); err != nil {
 		return err
 	}
-	if opts.out == program.Stdout {
+	if opts.out == program.StdoutPath {
 		opts.out = ""
 	}
 
@@ -111,7 +111,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	}
 	u, err := walletdir.ParseUnsignedChange(opts.file, text)
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	key, err := s.Keyring().Key(opts.keyFile)
@@ -119,7 +119,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if walletdir.RetiresKey(u.Draft.Content) { // such an operation cannot be sent before its timestamp, so date it earlier
+	if walletdir.OperationRetiresKey(u.Draft.Content) { // such an operation cannot be sent before its timestamp, so date it earlier
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
 	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // detects a wrong key before the prompt
@@ -129,7 +129,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 
 	s.Say("%s, operation %d (%s)", u.Draft.ID, u.Draft.Seq, u.Draft.Act)
 	effects := u.Inventory.PreviewEffects(op.Content)
-	if err := opts.prompt.Approve(ctx, effects); err != nil {
+	if err := opts.prompt.ConfirmEffects(ctx, effects); err != nil {
 		return err
 	}
 	if !effects.HasRemoval() { // the file comes from a less trusted machine, so confirm additions too
@@ -166,7 +166,7 @@ func writeSigned(s *program.Session, op *registry.Operation, u walletdir.Unsigne
 		s.Say("WARNING: this wallet will report the change as somebody else's, because it cannot note it: %v", err)
 	}
 
-	if signing.ChangesIdentity(u.Inventory.History, op.Content) {
+	if signing.IsIdentityChange(u.Inventory.History, op.Content) {
 		sayHandIn(s, op, from, until, out)
 	} else {
 		saySigned(s, from, until, out)
@@ -203,7 +203,7 @@ func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
 // sent before its timestamp.
 func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
 	from, until = sendingTime(op.Iat, p)
-	if walletdir.RetiresKey(op.Content) {
+	if walletdir.OperationRetiresKey(op.Content) {
 		from = time.Unix(op.Iat, 0).UTC()
 	}
 	return from, until

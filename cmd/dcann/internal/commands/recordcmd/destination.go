@@ -34,7 +34,7 @@ func findDestination(ctx context.Context, s *program.Session, source *client.Cli
 		return nil, err
 	}
 	if url != "" {
-		return s.Network().ClientAt(url, "--to-registry",
+		return s.Network().ClientForURL(url, "--to-registry",
 			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	}
 

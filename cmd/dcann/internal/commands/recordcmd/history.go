@@ -51,7 +51,7 @@ identifier. With --trust on the command line, the log must also prove that no op
 		},
 	}
 	if of == "passport" {
-		c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyKeyHelp)
+		c.Flags().StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelpForReads)
 	}
 	return c
 }
@@ -76,7 +76,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := proving.CheckHistory(ctx, s, history); err != nil {
+	if err := proving.VerifyHistoryHead(ctx, s, history); err != nil {
 		return err
 	}
 	inv := signing.ListKnownStrands(ctx, s, reg, history)

@@ -32,8 +32,8 @@ func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
 
 func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
-// Edit applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
-func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
+// EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
+func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().RotationKeys(c.Rotation)
 	if err != nil {
 		return err
@@ -41,7 +41,7 @@ func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *regist
 	if rotation != nil {
 		r.Rotation = rotation
 	}
-	return program.ConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
+	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
 }
 
 // EditRecoveryDraft calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation,
@@ -50,7 +50,7 @@ func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *regist
 func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
-	if err := c.Edit(s, history, d.Record, add...); err != nil || signers == nil {
+	if err := c.EditKeys(s, history, d.Record, add...); err != nil || signers == nil {
 		return err
 	}
 
@@ -88,9 +88,9 @@ func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record
 	}
 
 	s.Say("if a thief or a lost device has these keys, remove them. What a removed listed key has signed becomes invalid: %s",
-		cli.CommandLine(slices.Concat(s.Args, flags)))
+		cli.FormatCommandLine(slices.Concat(s.Args, flags)))
 	s.Say("if only you have them, as after your own mistake, keep them: %s",
-		cli.CommandLine(slices.Concat(s.Args, []string{"--keep-keys"})))
+		cli.FormatCommandLine(slices.Concat(s.Args, []string{"--keep-keys"})))
 	return errtag.Usagef("nothing was signed, because only you know whether somebody else has %s. Drop them with --rotation and "+
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
@@ -115,7 +115,7 @@ func remainingKeys(listed []registry.Key, r *registry.Record) (ids []string, des
 	for _, k := range r.Keys {
 		if k.Retired == nil && slices.ContainsFunc(listed, func(old registry.Key) bool { return old.Key == k.Key }) {
 			ids = append(ids, k.ID)
-			texts = append(texts, k.ID+" ("+render.KeyUses(k.Use)+")")
+			texts = append(texts, k.ID+" ("+render.FormatKeyUses(k.Use)+")")
 		}
 	}
 	return ids, strings.Join(texts, ", ")

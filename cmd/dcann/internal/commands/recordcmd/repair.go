@@ -41,14 +41,14 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 		Example:     fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
-	s.Zone.Add(c.Flags())
+	s.Zone.AddTo(c.Flags())
 	choice.AddFlags(c.Flags())
 	own := of == "passport"
 	if own {
 		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
 			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."
 	}
-	return MakeChangeCommand(c, &change, ChangeSyntax{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
+	return MakeChangeCommand(c, &change, ChangeCommandOptions{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
 // maxRepairSteps is the maximum number of operations that a repair sends: an unacknowledged one from an earlier run, one that
@@ -103,7 +103,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	if err := w.KeepKnown(t); errors.Is(err, errtag.ChangedElsewhere) || errors.Is(err, errtag.OrganisationChanged) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 	if err := checkRepaired(s, id, t); err != nil {
 		return err
@@ -131,7 +131,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil
 	}
-	return walletdir.CheckRecoverySheetNotRevived(t.Answer.Record(id).History(), s.Wallet)
+	return walletdir.CheckOldRecoverySheetIsInvalid(t.Answer.Record(id).History(), s.Wallet)
 }
 
 // signAgain sends the next operation of a repair.
@@ -166,7 +166,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 		if err != nil {
 			return l, err
 		}
-		return l, change.Preview(ctx, at, d)
+		return l, change.PreviewAndConfirm(ctx, at, d)
 	}
 	if _, _, err := signing.SignAndSubmit(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign}); err != nil {
 		return err

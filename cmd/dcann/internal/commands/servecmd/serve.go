@@ -53,7 +53,7 @@ dropped, and their number is logged.`,
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml
   dcann serve --config cluster/n1/node.yaml`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves, cli.ReloadsOnSIGHUP: "true"},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves, cli.SIGHUPReloadAnnotation: "true"},
 	}
 	s := NodeKind.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
@@ -72,7 +72,7 @@ type nodeRole struct {
 }
 
 func (r *nodeRole) Add(s *settings.Settings) {
-	r.flags.Add(s.Flags)
+	r.flags.AddFlags(s.Flags)
 	s.Forecast = r.forecast
 }
 
@@ -101,7 +101,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 	if c.CheckpointKey == "" {
 		return nil
 	}
-	if c.CheckpointSigner, err = s.Session.Keyring().ReadKey(c.CheckpointKey); err != nil {
+	if c.CheckpointSigner, err = s.Session.Keyring().ReadPrivateKey(c.CheckpointKey); err != nil {
 		c.CheckpointKey = "" // keeps forecast from reporting the same error
 		return errtag.Usagef("checkpoint-key: %w", err)
 	}
@@ -112,15 +112,15 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 // will wait for its operator even though it is not configured to wait.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
-	all := append(c.CheckFiles(), s.Backups.PredictFailure(c.RegistryCountry(), c.Data))
+	all := append(c.CheckFiles(), s.Backups.CheckBackupsCanSucceed(c.RegistryCountry(), c.Data))
 	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.RequiresManualBootstrap() {
 		warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
-		if c.Admin == node.AdminOff {
+		if c.Admin == node.AdminSocketDisabled {
 			warning += ", which needs the setting admin"
 		}
 		all = append(all, settings.Warning(warning))
 	}
-	if err := node.CheckNoNewerBackups(c, backups.ListLocalFileNames(backupflags.Env(s.Session, s.Backups), s.Backups.Dir)); err != nil {
+	if err := node.CheckNoNewerBackups(c, backups.ListLocalFileNames(backupflags.NewBackupEnv(s.Session, s.Backups), s.Backups.Dir)); err != nil {
 		all = append(all, settings.Warning(settings.RollbackWarningPrefix+err.Error()))
 	}
 	return all
@@ -136,7 +136,7 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 		c.ListedNodes = nodeconfig.NewNodeListReader(s.Flags.Lookup("config").Value.String())
 	}
 	if dir := s.Backups.Dir; dir != "" {
-		env := backupflags.Env(s.Session, s.Backups)
+		env := backupflags.NewBackupEnv(s.Session, s.Backups)
 		c.ListBackups = func(ctx context.Context, series string, since time.Time) ([]string, error) {
 			return backups.ListNodeFileNames(ctx, env, dir, series, since)
 		}

@@ -93,8 +93,8 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 	result := struct {
 		Answer string `json:"answer"`
 		Ready  bool   `json:"ready"`
-		readiness.Server
-	}{plain.text, true, described.Server}
+		readiness.ServerInfo
+	}{plain.text, true, described.ServerInfo}
 	return s.Show(result, func(w io.Writer) {
 		if result.Role != "" && s.StderrIsTerminal() {
 			s.Say("%s, version %s%s", result.Role, result.Version, text.PrefixIfSet(", lag ", formatLag(result.LagSeconds)))
@@ -134,7 +134,7 @@ type serverHealth struct {
 	Warnings []string `json:"warnings"`
 	Problem  string   `json:"problem,omitzero"` // why it is not ready
 
-	readiness.Server
+	readiness.ServerInfo
 }
 
 func (h serverHealth) cells() []string {
@@ -190,9 +190,9 @@ func healthOf(ctx context.Context, s *program.Session, client *http.Client, base
 		probe = base.JoinPath(wire.PathReady)
 	}
 
-	row := serverHealth{URL: outbound.Redact(base.String())}
+	row := serverHealth{URL: outbound.RedactURLsInText(base.String())}
 	response, err := awaitHealth(ctx, s, client, withJSONQuery(*probe))
-	row.Server = response.Server
+	row.ServerInfo = response.ServerInfo
 	if err != nil {
 		row.Problem = strings.TrimPrefix(errtext.ShortenDialErrors(row.URL+" "+err.Error()), row.URL+" ")
 		return row

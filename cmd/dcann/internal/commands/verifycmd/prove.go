@@ -59,7 +59,7 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 		}
 	}
 
-	verifies := s.OnCommandLine("trust") // DCANN_TRUST is ignored: see proving.CheckRegistry
+	verifies := s.OnCommandLine("trust") // DCANN_TRUST is ignored: see proving.VerifyRegistryCheckpoint
 	if verifies {
 		if err := useTrustedURLs(s, id.Country()); err != nil {
 			return err

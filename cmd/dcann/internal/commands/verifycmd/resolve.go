@@ -30,7 +30,7 @@ type resolveFlags struct {
 func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	f.BoolVar(&r.unverified, "unverified", false, "skip verification, even if there is a trust file")
 	f.StringVar(&r.hint, "hint", "", "with --zone: `country` to query first for a passport whose old country has left the zone")
-	s.Zone.Add(f)
+	s.Zone.AddTo(f)
 }
 
 // prover calls open to create the Prover. The open function wraps proving.New or proving.NewForList. If responses should not be
@@ -73,7 +73,7 @@ line gives the reason, and the others continue.
 An argument may also be the kid in a grant's header, DID#KEY. The command then prints the whole
 record of DID, where you can check that KEY is listed and not retired.
 
-` + lists.Help + `
+` + lists.InputHelpText + `
 
 -o csv prints the input rows with extra columns for status, endpoints and grant keys. Cells that a
 spreadsheet would treat as formulas get a leading apostrophe. With --out, rerunning the command
@@ -115,7 +115,7 @@ more.`,
 	c.Flags().BoolVar(&opts.document, "document", false, "print the DID document with its metadata")
 	c.Flags().BoolVar(&opts.keepGoing, "keep-going", false,
 		"report \"unavailable\" for an unreachable country, and continue with the list")
-	opts.Add(c.Flags())
+	opts.AddTo(c.Flags())
 	opts.addTrust(s, c.Flags())
 	return c
 }
@@ -136,7 +136,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	if len(args) == 0 {
 		return errtag.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
 	}
-	one := lists.IsSingleRecord(s, args, opts.Flags)
+	one := lists.IsSingleRecordRequest(s, args, opts.Flags)
 	switch {
 	case opts.document && !one:
 		return errtag.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
@@ -166,7 +166,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		if one {
 			return p.Show(ctx, args[0], opts.document)
 		}
-		return resolveMany(ctx, s, args, opts.Flags, p.ListResolver(opts.keepGoing), true)
+		return resolveMany(ctx, s, args, opts.Flags, p.NewListResolver(opts.keepGoing), true)
 	case !errors.Is(err, cli.ErrNoTrustFile):
 		return err
 	}

@@ -68,7 +68,7 @@ func recordLines(found lists.ItemResult) []string {
 	r := found.Shown
 	verified, _ := found.Record.(*resolver.Result)
 
-	first := fmt.Sprintf("%s  %s %s", found.ID, render.Status(*r), r.Kind)
+	first := fmt.Sprintf("%s  %s %s", found.ID, render.FormatStatus(*r), r.Kind)
 	var proofs map[registry.ID]resolver.Proof
 	if verified != nil {
 		proofs = verified.Proofs
@@ -87,7 +87,7 @@ func recordLines(found lists.ItemResult) []string {
 
 	lines := []string{first}
 	for _, s := range r.Strands {
-		line := fmt.Sprintf("  %-12s %s", s.ID, render.StrandEndpoints(s))
+		line := fmt.Sprintf("  %-12s %s", s.ID, render.FormatStrandEndpoints(s))
 		if p, ok := proofs[s.Provider]; ok {
 			line += ", provider proved as of " + p.AsOf.String()
 		}
@@ -98,8 +98,8 @@ func recordLines(found lists.ItemResult) []string {
 
 // recordCells returns the cells that -o csv adds for a record.
 func recordCells(r *wire.Record, verified bool) []string {
-	status := render.Status(*r)
-	content := render.DisplayFields(*r)
+	status := render.FormatStatus(*r)
+	content := render.DecodeFieldsForDisplay(*r)
 	asOf := ""
 
 	var endpoints, withheld, keys, details []string

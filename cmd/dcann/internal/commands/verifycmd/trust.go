@@ -104,7 +104,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 		file, err = firstTrust(log.keys, log.witnesses)
 	}
 	if err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 
 	askedNode := len(opts.keys) == 0
@@ -182,7 +182,7 @@ func describeLog(ctx context.Context, opts *trustOptions) (log logDescription, _
 		return log, nil
 	}
 
-	c, err := s.Network().ClientWith(client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
+	c, err := s.Network().ClientWithOptions(client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	if err != nil {
 		return log, err
 	}
@@ -200,7 +200,7 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 		return "", err
 	}
 	key, err := proof.VerifierKey(origin, public)
-	return key, program.ConfigError(err)
+	return key, program.ClassifyConfigError(err)
 }
 
 // currentLog returns the log that the registry currently signs. A restored node reports the old log's key until its first leader
@@ -299,7 +299,7 @@ func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) 
 
 // describeNode fetches a node's description without retrying, because --retry has already been used up.
 func describeNode(ctx context.Context, s *program.Session, url string) (wire.Registry, error) {
-	c, err := s.Network().ClientAt(url, "--registry", client.Options{Timeout: s.Timeout})
+	c, err := s.Network().ClientForURL(url, "--registry", client.Options{Timeout: s.Timeout})
 	if err != nil {
 		return wire.Registry{}, err
 	}

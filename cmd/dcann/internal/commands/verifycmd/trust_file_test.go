@@ -12,7 +12,7 @@ func newLogKey(origin string) string {
 	return rogue.Must(proof.VerifierKey(origin, testkit.Key().Public()))
 }
 
-func TestReplaceLogsKeepsOtherCountries(t *testing.T) {
+func TestTrustFileUpdatePreservesLogsOfOtherCountries(t *testing.T) {
 	other := "log " + newLogKey("b.example/xb") + "\n"
 	old := "# ours\nlog " + newLogKey("a.example/xa") + " https://a.example\n" + other + "log " + newLogKey("a.example/xa") + "\nquorum none"
 	key := newLogKey("a.example/xa/7")

@@ -185,7 +185,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 	if b.Record != nil {
 		id, _ = registry.ParseID(string(b.Record.ID))
 	}
-	trust, err := proving.FindTrust(s, id)
+	trust, err := proving.FindTrustFile(s, id)
 	if err != nil {
 		return verified{}, err
 	}

@@ -46,7 +46,7 @@ With --table, each line is a JSON object whose "event" says what to do with your
 
 Such a row includes every change that was published more than 90 seconds ago.
 
-` + lists.Help + `
+` + lists.InputHelpText + `
 
 The last results are saved in --state, so the next run reports what changed in between. An
 identifier's first result is printed only with --table. Outages are reported on standard error; with
@@ -86,9 +86,9 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	case err == nil:
 		defer p.Resolver.Close()
 		env.Feed = p.Resolver
-		env.NextRound = p.PrepareNextPass
+		env.NextRound = p.PrepareNextListPass
 		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
-			return answersOf(ctx, r.Items, p.ListResolverWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
+			return answersOf(ctx, r.Items, p.NewListResolverWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
 		if p.Follower != nil && !opts.untilNow {
 			// Ignore refresh errors: the old zone stays in use, and the results show when it has expired.
@@ -116,10 +116,10 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	defer func() { err = errors.Join(err, w.Close()) }()
 
 	if !opts.untilNow {
-		return program.ConfigError(w.Run(ctx))
+		return program.ClassifyConfigError(w.Run(ctx))
 	}
 	if err := w.RunOnce(ctx); err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 	return w.LastRoundError()
 }
@@ -146,7 +146,7 @@ func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver
 	err := resolve.ResolveAll(ctx, items, func(_ lists.Item, found lists.ItemResult) error {
 		answer := watch.LookupResult{Record: found.Shown, Refusal: found.Failure(), Source: found}
 		if found.Shown != nil {
-			answer.Status = render.Status(*found.Shown)
+			answer.Status = render.FormatStatus(*found.Shown)
 		}
 		if verified, ok := found.Record.(*resolver.Result); ok {
 			answer.Tokens = verified.Watch
@@ -192,7 +192,7 @@ func printEvent(s *program.Session, e watch.Event) error {
 // because a customer export leaves the cell empty for each customer without a passport.
 func (opts *watchOptions) readList() (watch.List, error) {
 	s := opts.session
-	list := watch.List{Version: watch.FilesVersion(opts.namedLists())}
+	list := watch.List{Version: watch.FingerprintFiles(opts.namedLists())}
 	l, err := lists.Open(s, opts.args, opts.Flags)
 	if err != nil {
 		return list, err

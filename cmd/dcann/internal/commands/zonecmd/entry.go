@@ -61,7 +61,7 @@ The command fails if a restored node has not started its new log.`,
 
 // entryOptions are the flags of "dcann zone entry".
 type entryOptions struct {
-	entry                    board.CountryRequest
+	entry                    board.CountryChangeRequest
 	keys                     keyFlags
 	dir, cosigner, successor string
 	witnessedBy              []string
@@ -107,7 +107,7 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 	entry := &o.entry
 	entry.Created = s.Now().UTC().Truncate(time.Second)
 
-	cluster, err := board.NewCountryRequestBuilder(entryEnv(s), &entry.Country, o.dir, read)
+	cluster, err := board.NewCountryChangeRequestBuilder(entryEnv(s), &entry.Country, o.dir, read)
 	if err != nil {
 		return errtag.Usagef("--cluster %s: %w", o.dir, err)
 	}
@@ -121,7 +121,7 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 		}
 	}
 	if err := cluster.AddKeys(ctx, entry, o.successor); err != nil {
-		return program.ConfigError(err)
+		return program.ClassifyConfigError(err)
 	}
 	if err := o.keys.apply(s, entry); err != nil {
 		return err
@@ -131,15 +131,15 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 	return program.WriteJSON(s.Stdout, entry)
 }
 
-func entryEnv(s *program.Session) board.CountryRequestEnv {
+func entryEnv(s *program.Session) board.CountryChangeRequestEnv {
 	connect := func(url string, o client.Options) (*client.Client, error) {
-		return s.Network().ClientAt(url, "--endpoint", o)
+		return s.Network().ClientForURL(url, "--endpoint", o)
 	}
-	return board.CountryRequestEnv{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().FetchRegistryInfo}
+	return board.CountryChangeRequestEnv{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().FetchRegistryInfo}
 }
 
 // setWitnessedBy reads the values of --witnessed-by.
-func setWitnessedBy(entry *board.CountryRequest, codes []string) error {
+func setWitnessedBy(entry *board.CountryChangeRequest, codes []string) error {
 	if slices.Equal(codes, []string{"all"}) {
 		entry.WitnessedByAll = true
 		return nil

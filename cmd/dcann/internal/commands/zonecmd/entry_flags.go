@@ -27,7 +27,7 @@ func (k *keyFlags) add(f *pflag.FlagSet) {
 }
 
 // apply adds and drops keys according to the flags. The entry must already list the keys in use.
-func (k *keyFlags) apply(s *program.Session, entry *board.CountryRequest) error {
+func (k *keyFlags) apply(s *program.Session, entry *board.CountryChangeRequest) error {
 	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
 	for _, arg := range k.accreditation {
 		key, _, err := s.Keyring().PublicKey(arg)
@@ -63,8 +63,8 @@ func (k *keyFlags) apply(s *program.Session, entry *board.CountryRequest) error 
 
 // dropKey adds one --drop-key value to entry.Drop. A key file does not show the key's role, so it is dropped both as an
 // accreditation key and as a checkpoint key.
-func dropKey(s *program.Session, entry *board.CountryRequest, arg, origin string) error {
-	forms := []string{input.Trim(arg)}
+func dropKey(s *program.Session, entry *board.CountryChangeRequest, arg, origin string) error {
+	forms := []string{input.TrimSpaceAndQuotes(arg)}
 	if !strings.HasPrefix(forms[0], origin+"+") {
 		key, logKey, err := readKey(s, arg, origin)
 		if err != nil {
@@ -101,7 +101,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 }
 
 // lists reports whether the entry has the given key as an accreditation key or a checkpoint key.
-func lists(entry *board.CountryRequest, key string) bool {
+func lists(entry *board.CountryChangeRequest, key string) bool {
 	return slices.Contains(entry.Accreditation, jws.Multikey(key)) ||
 		slices.ContainsFunc(entry.Logs, func(l federation.Log) bool { return l.Key == key })
 }

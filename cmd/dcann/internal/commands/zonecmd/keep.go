@@ -93,7 +93,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 		return err
 	}
 
-	return serving.PrintUnit(s, settings.Unit{Name: "dcann-zone", Description: KeeperKind.Title,
+	return serving.PrintSystemdUnit(s, settings.Unit{Name: "dcann-zone", Description: KeeperKind.Title,
 		Arguments: settings.QuoteUnitArgs("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
 		HostRequirements: settings.HostRequirements{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
@@ -108,11 +108,11 @@ func (k *keeperRole) Add(s *settings.Settings) {
 	program.EditedFile.DeclareFlag(f, "dir")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
-	settings.Annotate(f, settings.IsPath, "dir", "key")
+	settings.AnnotateFlags(f, settings.IsPath, "dir", "key")
 }
 
 func (k *keeperRole) Check(s *settings.Settings) (err error) {
-	if err := s.Require("dir", "key"); err != nil {
+	if err := s.RequireNonEmpty("dir", "key"); err != nil {
 		return err
 	}
 	for _, path := range []*string{&k.dir, &s.Service.Data} {

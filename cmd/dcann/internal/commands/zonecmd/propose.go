@@ -131,7 +131,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 		}
 		base, err := board.OpenPublishedZone(change.dir, nil)
 		if err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
 		return change.propose(base)
 	}
@@ -228,7 +228,7 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 }
 
 // readEntry reads a --country file.
-func (c *changes) readEntry(path string) (entry board.CountryRequest, _ error) {
+func (c *changes) readEntry(path string) (entry board.CountryChangeRequest, _ error) {
 	if err := c.DecodeJSONFile(path, federation.MaxRole, &entry); err != nil {
 		return entry, fmt.Errorf("--country (see dcann zone propose --help): %w", err)
 	}
@@ -243,7 +243,7 @@ func (c *changes) readEntry(path string) (entry board.CountryRequest, _ error) {
 
 // merge applies a requested entry to the country's published entry in the base zone, and returns the result. The request was read
 // from path.
-func (c *changes) merge(path string, entry board.CountryRequest, base *federation.Zone) (federation.Country, error) {
+func (c *changes) merge(path string, entry board.CountryChangeRequest, base *federation.Zone) (federation.Country, error) {
 	if base == nil {
 		return entry.Country, nil
 	}
@@ -251,7 +251,7 @@ func (c *changes) merge(path string, entry board.CountryRequest, base *federatio
 		return entry.Overwrite(base.Find(entry.Code)), nil
 	}
 
-	versions, err := board.ReadVersions(c.dir, base)
+	versions, err := board.ReadPublishedVersions(c.dir, base)
 	if err != nil {
 		return federation.Country{}, err
 	}
@@ -292,7 +292,7 @@ func (c *changes) changeCountries(p *board.Proposal, base *federation.Zone) erro
 	for _, text := range c.statuses {
 		code, status, _ := strings.Cut(strings.ToLower(input.CleanToken(text)), "=")
 		c.why.Status = federation.Status(status)
-		if err := p.SetStatus(registry.Country(code), c.why); err != nil {
+		if err := p.SetCountryStatus(registry.Country(code), c.why); err != nil {
 			return fmt.Errorf("--status: %w", err)
 		}
 	}

@@ -97,7 +97,7 @@ The exit code is 1 if a registry's response is invalid, 3 if one is missing or s
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
-	s.Zone.Add(c.Flags())
+	s.Zone.AddTo(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f, err := s.FollowZone(c.Context())
 		if err != nil {
@@ -125,7 +125,7 @@ func inspect(ctx context.Context, s *program.Session, zone *federation.Follower)
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			f, err := retry.Do(ctx, s.RetryPolicy(retry.On(resolver.Unreachable)), func() (finding, error) {
+			f, err := retry.Do(ctx, s.RetryPolicy(retry.IfErrorIs(resolver.Unreachable)), func() (finding, error) {
 				p, followed, err := r.Inspect(ctx, c.Code)
 				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
@@ -173,7 +173,7 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
-	flags.Add(c.Flags())
+	flags.AddTo(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		config, err := flags.Config(s)
 		if err != nil {
@@ -194,7 +194,7 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 			}
 			all = append(all, z)
 			if err != nil {
-				return program.ConfigError(fmt.Errorf("%s: %w", outbound.RedactURL(source), err))
+				return program.ClassifyConfigError(fmt.Errorf("%s: %w", outbound.RedactURL(source), err))
 			}
 		}
 		return statusOf(all[0], s.Now()).show(s)
@@ -217,7 +217,7 @@ only for the earlier history of moved passports.`,
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
-	s.Zone.Add(c.Flags())
+	s.Zone.AddTo(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		f, err := s.FollowZone(c.Context())
 		if err != nil {

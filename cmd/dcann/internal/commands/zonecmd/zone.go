@@ -49,7 +49,7 @@ should generate and keep their keys on an offline machine.`,
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
 	program.NewFile.DeclareFlag(c.Flags(), "out")
-	cli.MarkWritesUnencryptedSecrets(c, "use dcann key new --seal")
+	cli.AnnotateUnencryptedSecrets(c, "use dcann key new --seal")
 	c.RunE = func(*cobra.Command, []string) error {
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err == nil {
@@ -132,7 +132,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 		return nil, err
 	}
 	z, err := board.OpenPublishedZone(federation.Dir(dir), root)
-	return z, program.ConfigError(err)
+	return z, program.ClassifyConfigError(err)
 }
 
 func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName, path string, instead bool) error {
@@ -164,7 +164,7 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 	if err != nil {
 		return err
 	}
-	return program.ConfigError(s.Write(path, text, 0o644))
+	return program.ClassifyConfigError(s.Write(path, text, 0o644))
 }
 
 func newPublishCommand(s *program.Session) *cobra.Command {
@@ -195,7 +195,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		}
 
 		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
-			return program.ConfigError(err)
+			return program.ClassifyConfigError(err)
 		}
 		return s.ReportDone(map[string]int64{"version": p.Version},
 			"version %d of the zone is in %s; it stays valid for 24 hours, and for as long as dcann zone keep runs", p.Version, dir)

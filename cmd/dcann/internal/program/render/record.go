@@ -33,8 +33,8 @@ type shownRecord struct {
 	Uses         []registry.Purpose  `json:"uses"`
 }
 
-// DisplayFields decodes the fields of a record that are displayed to users.
-func DisplayFields(r wire.Record) (s shownRecord) {
+// DecodeFieldsForDisplay decodes the fields of a record that are displayed to users.
+func DecodeFieldsForDisplay(r wire.Record) (s shownRecord) {
 	if len(r.Record) > 0 {
 		_ = wire.Decode(r.Record, &s) // unreadable parts are not shown
 	}
@@ -103,7 +103,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		_ = program.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
 	}
 
-	line("kind", "%s, %s", r.Kind, Status(r))
+	line("kind", "%s, %s", r.Kind, FormatStatus(r))
 	if r.To != "" {
 		line("moving", "to country %s", r.To)
 	}
@@ -120,12 +120,12 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		line("recovery", "a stronger rotation key can undo changes until %s", r.FinalAt)
 	}
 
-	s := DisplayFields(r)
+	s := DecodeFieldsForDisplay(r)
 	if o := r.Organisation; o != nil {
-		line("status", "%s, epoch %d%s", Status(r), o.Epoch, text.PrefixIfSet(", ", o.Reason))
+		line("status", "%s, epoch %d%s", FormatStatus(r), o.Epoch, text.PrefixIfSet(", ", o.Reason))
 		if decline.HasReapplied(o.Status, o.Reason, r.Seq) {
 			line("", "the record has changed since, so the application waits for a new decision")
-		} else if decline.Is(o.Status, o.Reason) {
+		} else if decline.IsDecline(o.Status, o.Reason) {
 			line("", "to apply again, correct the record with dcann org update")
 		}
 		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, text.PrefixIfSet(", ", s.Domain), text.PrefixIfSet(", LEI ", s.LEI))
@@ -150,7 +150,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		if k.Retired != nil {
 			retired = ", retired"
 		}
-		line(program.LabelIfFirstLine(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, KeyUses(k.Use), retired)
+		line(program.LabelIfFirstLine(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, FormatKeyUses(k.Use), retired)
 	}
 
 	if r.Kind == registry.Passport && r.Record != nil {
@@ -158,28 +158,28 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {
-		rows = append(rows, []string{"    " + strand.ID, StrandEndpoints(strand)},
+		rows = append(rows, []string{"    " + strand.ID, FormatStrandEndpoints(strand)},
 			[]string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
 	}
-	program.PrintLabelled(w, 16, rows)
+	program.PrintLabelledRows(w, 16, rows)
 }
 
-// StrandEndpoints returns the endpoints of a strand, or the reason why they are withheld.
-func StrandEndpoints(s wire.Strand) string {
+// FormatStrandEndpoints returns the endpoints of a strand, or the reason why they are withheld.
+func FormatStrandEndpoints(s wire.Strand) string {
 	if s.Withheld != "" {
 		return fmt.Sprintf("withheld: %s (provider %s)", s.Withheld, s.Provider)
 	}
 	return strings.Join(s.Endpoint, " ")
 }
 
-// OrganisationLine describes an organisation in one line.
-func OrganisationLine(r wire.Record) string {
-	s := DisplayFields(r)
-	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, Status(r), s.Name, strings.Join(s.Roles, ","))
+// FormatOrganisationLine describes an organisation in one line.
+func FormatOrganisationLine(r wire.Record) string {
+	s := DecodeFieldsForDisplay(r)
+	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, FormatStatus(r), s.Name, strings.Join(s.Roles, ","))
 }
 
-// KeyUses joins the uses of a key with commas.
-func KeyUses(list []registry.Use) string {
+// FormatKeyUses joins the uses of a key with commas.
+func FormatKeyUses(list []registry.Use) string {
 	texts := make([]string, len(list))
 	for i, u := range list {
 		texts[i] = string(u)
@@ -187,9 +187,9 @@ func KeyUses(list []registry.Use) string {
 	return strings.Join(texts, ", ")
 }
 
-// Status returns a record's status for display. If an organisation's record is active, Status returns its accreditation status
+// FormatStatus returns a record's status for display. If an organisation's record is active, Status returns its accreditation status
 // instead. An organisation therefore shows as active only while it is accredited.
-func Status(r wire.Record) string {
+func FormatStatus(r wire.Record) string {
 	if r.Organisation != nil && r.Status == registry.Active {
 		return string(r.Organisation.Status)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// RestoredReceiptNote explains a receipt that records a restore of the vault.
-const RestoredReceiptNote = "the vault was restored from a backup, and may have lost receipts before this one"
+// VaultRestoreNote explains a receipt that records a restore of the vault.
+const VaultRestoreNote = "the vault was restored from a backup, and may have lost receipts before this one"
 
 // DescribeOfferReward describes what an offer gives in return for the data.
 func DescribeOfferReward(o *grant.Offer) string {

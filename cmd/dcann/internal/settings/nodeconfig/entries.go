@@ -18,7 +18,7 @@ import (
 // contain commas, as "50,000" and court references do. So a comma is a separator only if beginsEntry accepts the text after it.
 func splitEntries(values []string, beginsEntry func(string) bool) (entries []string) {
 	for _, value := range values {
-		value = strings.Trim(input.Trim(value), ",")
+		value = strings.Trim(input.TrimSpaceAndQuotes(value), ",")
 		if value == "" {
 			continue
 		}
@@ -37,7 +37,7 @@ func parseNetworkLimits(values []string) (limits []lookup.NetworkCreationLimit, 
 	hasNumber := func(part string) bool { return strings.Contains(part, "=") }
 	for _, entry := range splitEntries(values, hasNumber) {
 		key, value, _ := strings.Cut(entry, "=")
-		if program.MeansDisabled(value) {
+		if program.IsOffValue(value) {
 			value = "-1"
 		}
 
@@ -65,7 +65,7 @@ func parseWithhold(values []string) (all []wire.Withholding, _ error) {
 		}
 
 		plain := string(input.NormaliseSpaces([]byte(value)))
-		reference := strings.Join(strings.Fields(input.Trim(plain)), " ")
+		reference := strings.Join(strings.Fields(input.TrimSpaceAndQuotes(plain)), " ")
 		all = append(all, wire.Withholding{ID: id, Reference: reference})
 	}
 	return all, nil

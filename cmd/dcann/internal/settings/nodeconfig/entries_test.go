@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestNetworkLimitAndWithholdSettingsAreParsed(t *testing.T) {
+func TestParsingOfKeyValueListSettings(t *testing.T) {
 	a := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
 	b := string(registry.NewID("xz", registry.OpIDOf([32]byte{2})))
 	const networks = "creations-by-network"
@@ -33,7 +33,7 @@ func TestNetworkLimitAndWithholdSettingsAreParsed(t *testing.T) {
 	} {
 		var s Settings
 		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-		s.Add(flags)
+		s.AddFlags(flags)
 		if err := flags.Parse([]string{"--data", "/d", "--" + test.flag, test.typed}); err != nil {
 			t.Fatal(err)
 		}

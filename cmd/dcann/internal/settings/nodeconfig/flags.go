@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// Clock, if not nil, replaces the machine's clocks. Tests in virtual time set it, because the clock that measures time since boot
+// ClockOverride, if not nil, replaces the machine's clocks. Tests in virtual time set it, because the clock that measures time since boot
 // would otherwise run in real time.
-var Clock clock.Clocks
+var ClockOverride clock.Clocks
 
 // Settings are the flags of "dcann serve". They set node.Config, and control how the process logs and how it reports readiness.
 type Settings struct {
@@ -29,13 +29,13 @@ type Settings struct {
 	Backups   settings.BackupSettings
 }
 
-func (s *Settings) Add(f *pflag.FlagSet) {
+func (s *Settings) AddFlags(f *pflag.FlagSet) {
 	s.Flags.Add(f)
 	settings.AddPassphraseFlag(f)
-	s.Backups.Add(f)
+	s.Backups.AddFlags(f)
 	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
 	program.ReadyFile.DeclareFlag(f, "ready-file")
-	settings.Annotate(f, settings.IsPath, "ready-file")
+	settings.AnnotateFlags(f, settings.IsPath, "ready-file")
 
 	lists := map[string]*[]string{"node": &s.nodes, "creations-by-network": &s.networks, "withhold": &s.withhold}
 	for _, field := range settingtag.Fields(&s.Config) {
@@ -44,10 +44,10 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 		}
 		settings.BindField(f, field)
 		if zeroMeansDefault(field) {
-			program.ZeroMeansDefault(f, field.Name)
+			program.DeclareZeroAsDefault(f, field.Name)
 		}
 	}
-	settings.Annotate(f, settings.IsSocket, "admin")
+	settings.AnnotateFlags(f, settings.IsSocket, "admin")
 	settings.AddAlias(f, "listen", "http")
 }
 
@@ -60,8 +60,8 @@ func zeroMeansDefault(field settingtag.Field) bool {
 // NodeConfig returns the validated Config that the flags describe. Its errors are usage errors.
 func (s *Settings) NodeConfig() (node.Config, error) {
 	s.Config.Parts = parts()
-	if Clock != nil {
-		s.Config.Clock = Clock
+	if ClockOverride != nil {
+		s.Config.Clock = ClockOverride
 	}
 	var err error
 	if s.Config.TrustedProxies, err = s.TrustedProxies(); err != nil {

@@ -22,13 +22,13 @@ func LoadConfig(a *program.Session, file string) (node.Config, error) {
 func LoadConfigAndBackupSettings(a *program.Session, file string) (node.Config, settings.BackupSettings, error) {
 	s, err := BuildSettings(func(flags *pflag.FlagSet) error {
 		_ = flags.Set("config", file) // cannot fail for a string flag
-		return settings.Configure(a, flags)
+		return settings.SetFromEnvAndFile(a, flags)
 	})
 	return s.Config, s.Backups, err
 }
 
-// ReadConfig returns the configuration that a file alone describes, without flags or environment.
-func ReadConfig(path string) (node.Config, error) {
+// ReadConfigFromFileOnly returns the configuration that a file alone describes, without flags or environment.
+func ReadConfigFromFileOnly(path string) (node.Config, error) {
 	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFromFile(flags, path) })
 	return s.Config, err
 }
@@ -36,7 +36,7 @@ func ReadConfig(path string) (node.Config, error) {
 // InputFiles returns the files that a node reads according to the settings file at path, which must be absolute.
 func InputFiles(path string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-	new(Settings).Add(flags)
+	new(Settings).AddFlags(flags)
 	if err := settings.SetFromFile(flags, path); err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func ParseConfig(text io.Reader, path string) (node.Config, error) {
 func BuildSettings(set func(*pflag.FlagSet) error) (Settings, error) {
 	var s Settings
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-	s.Add(flags)
+	s.AddFlags(flags)
 	if err := set(flags); err != nil {
 		return s, err
 	}
@@ -69,7 +69,7 @@ func BuildSettings(set func(*pflag.FlagSet) error) (Settings, error) {
 	return s, err
 }
 
-// IsFlagSet reports whether the command line or the environment sets a flag. Call it before settings.Configure.
+// IsFlagSet reports whether the command line or the environment sets a flag. Call it before settings.SetFromEnvAndFile.
 func IsFlagSet(a *program.Session, f *pflag.Flag) bool {
 	for _, variable := range program.EnvNamesOf(f) {
 		if _, set := a.Env[variable]; set {
@@ -89,7 +89,7 @@ func NewNodeListReader(path string) func() ([]peerrpc.Peer, error) {
 	return func() ([]peerrpc.Peer, error) {
 		var s Settings
 		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-		s.Add(flags)
+		s.AddFlags(flags)
 		if err := settings.SetFromFile(flags, path); err != nil {
 			return nil, err
 		}
