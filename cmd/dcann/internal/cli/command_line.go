@@ -41,7 +41,7 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 		return nil
 	}
 
-	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // a parsed list flag would hide an empty value
+	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // not the parsed value, as a list flag drops an empty one
 		if value == "" && neverEmpty.MatchString(f.Name) {
 			return errtag.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}

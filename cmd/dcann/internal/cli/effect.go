@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// EffectAnnotation is the annotation key under which each command declares its most serious possible effect. The command reference prints
-// the value.
+// EffectAnnotation is the annotation key under which each command declares its most serious possible effect. The value appears in
+// the manual's command reference.
 const EffectAnnotation = "effect"
 
 // The values of EffectAnnotation.

@@ -43,9 +43,9 @@ func (p *Prompt) RequireConfirmation(ctx context.Context, lines []string, questi
 	return err
 }
 
-// ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrPromptDeclined if the user
-// answers no. With neither a terminal nor --yes, it returns a usage error such as "nothing was signed". The done argument
-// supplies the last word.
+// ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrPromptDeclined if the
+// user answers no. With neither a terminal nor --yes, it returns a usage error that says "nothing was" followed by done, a
+// participle such as "signed".
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	if !p.CanConfirm() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+

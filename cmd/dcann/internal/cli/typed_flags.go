@@ -11,12 +11,12 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// harmless lists the global flags that every command accepts, even if it does not read them. --timeout and --retry only limit
-// waiting, and -o also formats errors.
+// harmless holds the global flags that every command accepts, even a command that ignores them. --timeout and --retry only limit
+// waiting, and -o also sets the format of errors.
 var harmless = []string{"timeout", "retry", "output"}
 
 // RejectIneffectiveFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a
-// single-valued flag that is given twice with different values. The read argument holds the global flags that c reads.
+// single-valued flag that is given twice with different values. The last argument holds the global flags that c reads.
 // Environment variables are not checked, because they apply to many commands.
 func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
 	if c.Annotations[EffectAnnotation] == "" { // c only prints help or completions
@@ -40,7 +40,7 @@ func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, read *pflag.Fl
 	})
 }
 
-// eachTyped calls visit for each flag on the command line, in order, until it returns an error.
+// eachTyped calls visit for each flag on the command line, in order, and stops at the first error.
 func eachTyped(s *program.Session, c *cobra.Command, visit func(f *pflag.Flag, value string) error) (err error) {
 	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
 	typed.AddFlagSet(c.Flags())
@@ -66,7 +66,8 @@ var passedByUnits = map[string]string{
 }
 
 // lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. The systemd backup service may
-// repeat any flag, because a per-server variable overrides $OPTIONS. Only that service passes --default-dir.
+// repeat any flag, because a per-server variable overrides $OPTIONS. That service is recognised by --default-dir, which nothing
+// else passes.
 func lastWins(c *cobra.Command, flag string) bool {
 	if c.Flags().Changed("default-dir") {
 		return true

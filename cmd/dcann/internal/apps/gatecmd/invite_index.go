@@ -98,7 +98,7 @@ func folderKey(folder string) string {
 	return path.Clean("/"+folder) + "/"
 }
 
-// addFolder records that the account with this label names folder on the given line.
+// addFolder records that the given line of the list assigns folder to the account with this label.
 func (x *listIndex) addFolder(folder, label string, line int) error {
 	owner := sha256.Sum256([]byte(label))
 	return x.put(folderBucket, append([]byte(folderKey(folder)+"\x00"), owner[:]...), []byte(strconv.Itoa(line)))

@@ -129,7 +129,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 			found := o.findings(a, done)
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
-				o.Backup = "" // only the alternative failed, so do not advise an older backup
+				o.Backup = "" // the main backup is fine, so do not advise an older one
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
 					o.plan.Alternative, err, gatebackups.TestRestoreSettingsAdvice)
 			}
@@ -166,8 +166,8 @@ func servedTimelines(journals []string) (served []string) {
 	return served
 }
 
-// testAlternative restores the plan's alternative backup, if any, into a temporary subdirectory of dir. It appends that backup's
-// recovery point to the found result.
+// testAlternative restores the plan's alternative backup, if any, into a temporary subdirectory of dir. It adds that backup's
+// recovery point to *found.
 func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.TestRestoreResult) (err error) {
 	if o.plan.Alternative == "" {
 		return nil
@@ -328,7 +328,7 @@ func (o *restoreOptions) findings(a *program.Session, done gate.RestoreResult) b
 	return found
 }
 
-// journalPoints returns the recovery point of each journal that the restore needs, except for live journals.
+// journalPoints returns the recovery point of each journal that was missing, truncated, or only available as a copy.
 func (o *restoreOptions) journalPoints(done gate.RestoreResult) (points []backups.RecoveryPoint) {
 	if len(done.JournalReports()) == 0 && len(o.plan.Journals) == 0 {
 		return []backups.RecoveryPoint{{DataName: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge}}

@@ -29,7 +29,7 @@ const (
 	revocationsFile = "revocations"
 )
 
-// storeSettings configure where a gate stores its rows and files. The URLs may contain secrets, so no message may show them.
+// storeSettings configure where a gate keeps its rows and files. The URLs may contain secrets, so no message may show them.
 type storeSettings struct {
 	store, bucket          string
 	bucketOptions          bucket.Options
@@ -69,7 +69,7 @@ func ValidateUpstreamSettings(url, authFile, data string) error {
 	return cmp.Or(s.check(), s.loadUpstream(data))
 }
 
-// stores are the open stores of a gate. Either blobs or upstream is nil.
+// stores holds a gate's open database and file storage. Either blobs or upstream is nil.
 type stores struct {
 	rows     storage.Rows
 	blobs    storage.Blobs

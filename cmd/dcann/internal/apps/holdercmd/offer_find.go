@@ -30,7 +30,7 @@ func walletHostFlag(c *cobra.Command) {
 		"`URL` of the wallet host that collects offers (DCANN_WALLET_URL)")
 }
 
-// listedOffers fetches all offers from the wallet host at --wallet-url. It updates the host clock from the response.
+// listedOffers fetches all offers from the wallet host at --wallet-url. It records the time of the response in the host argument.
 func listedOffers(ctx context.Context, s *program.Session, host *skew.ServerClock) ([]offers.ListedOffer, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.SetFromEnv(flag); err != nil {

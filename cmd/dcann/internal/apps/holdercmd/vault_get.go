@@ -215,8 +215,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	return err
 }
 
-// plan decides which local files may be replaced. It drops each download whose name collides with another download's file on this
-// file system.
+// plan decides which local files may be replaced. It drops a download if this file system treats its name as equal to another
+// download's.
 func (d *downloads) plan() {
 	var names []string
 	for _, t := range d.files {
@@ -248,7 +248,7 @@ func (d *downloads) plan() {
 }
 
 func (d *downloads) mayOverwrite(t *transfer) error {
-	if d.existing[t.below] != outfile.Replace { // Save will refuse to overwrite the file anyway
+	if d.existing[t.below] != outfile.Replace { // Save will not overwrite the file, so there is nothing to check
 		return nil
 	}
 	return d.session.CheckOverwrite(t.File, d.replace)

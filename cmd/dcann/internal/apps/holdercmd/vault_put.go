@@ -236,7 +236,8 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 	return stored, nil
 }
 
-// storedByName is like stored, but takes every upload in the batch, and requests each file instead of listing folders.
+// storedByName is like the stored method, but covers every upload in the batch, and requests each file instead of listing
+// folders.
 func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, error) {
 	stored := map[*transfer]vault.Item{}
 	for _, t := range u.files {

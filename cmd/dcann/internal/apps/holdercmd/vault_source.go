@@ -73,8 +73,8 @@ func (s *source) digest() (string, error) {
 	return digestOfContent(io.NewSectionReader(s.file, 0, math.MaxInt64))
 }
 
-// explain returns the local cause of a failed upload if there is one, and otherwise err. The announced argument is the digest
-// that was sent to the vault, if any.
+// explain returns the local cause of a failed upload, or err if there is none. The announced argument is the digest that was sent
+// to the vault, if any.
 func (s *source) explain(err error, announced string) error {
 	if local := s.err.Load(); local != nil {
 		return *local

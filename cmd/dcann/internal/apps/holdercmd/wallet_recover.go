@@ -201,7 +201,7 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 }
 
 // errUndoNeeded prints the command line for each possible --undo value, and returns an error that asks the user to pick one.
-// There is no default, because a thief signs with the same device key as the owner.
+// There is no default: a thief signs with the holder's own device key, so only the holder can tell whose changes are whose.
 func errUndoNeeded(opts *walletRecoverOptions, changes []holder.UndoableChange) error {
 	s := opts.session
 	asksToKeep := func(arg string) bool { return strings.HasPrefix(arg, "--keep-keys") }

@@ -120,8 +120,8 @@ func (r *Restore) LocateBackup(where settings.BackupSettings, args []string) err
 	return err
 }
 
-// Finish closes the connections, and records the outcome of an unattended test restore. It returns the outcome error, with any
-// advice added.
+// Finish closes the connections, and records the outcome of an unattended test restore. It returns the error that it was given,
+// with any advice added.
 func (r *Restore) Finish(ctx context.Context, server string, outcome error) error {
 	if r.Input != nil {
 		r.Close()

@@ -30,7 +30,7 @@ func Install(root *cobra.Command) {
 	})
 }
 
-// synonyms maps a command name to its alias, in every group.
+// synonyms maps a command name to its alias. The aliases apply in every command group.
 var synonyms = map[string]string{"list": "ls", "ls": "list", "remove": "rm", "rm": "remove"}
 
 // addAliases gives each command under group its synonym as an alias, unless a sibling already uses that name.
@@ -52,7 +52,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // the stub of a group that this build omits has DisableFlagParsing
+			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // a group omitted from this build is a stub, with flag parsing off
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.SuggestCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()

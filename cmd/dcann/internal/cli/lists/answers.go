@@ -45,8 +45,7 @@ func (a ItemResult) Failure() *registry.Error {
 // Resolver calls report with the result of each item, in order. Every item must have a valid identifier.
 type Resolver func(ctx context.Context, items []Item, report func(ItemResult) error) error
 
-// ResolveAll is like calling resolve, but also accepts items with an invalid identifier. It reports those as failed, without a
-// lookup.
+// ResolveAll calls the Resolver for the items with a valid identifier. It reports the other items as failed, without a lookup.
 func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report func(Item, ItemResult) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found ItemResult) error {

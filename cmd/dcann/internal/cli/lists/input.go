@@ -100,7 +100,7 @@ type Reader struct {
 	size  int64        // the current list's size in bytes; 0 if unknown
 	read  int64
 
-	offset, line int // lines before the current list; number of the last line read
+	offset, line int // offset is the line count before this list; line is the last line read
 }
 
 // Open returns a Reader for args, and opens the first argument if it is a list. Any error is a usage error.

@@ -32,7 +32,7 @@ func (s *spool) add(it Item) (err error) {
 		if err != nil {
 			return err
 		}
-		_ = os.Remove(s.path) // unlink now, so that a killed run leaves no copy; on Windows, close removes it
+		_ = os.Remove(s.path) // unlink now, so that a killed run leaves no copy; on Windows, s.close removes it
 		s.buffer = bufio.NewWriter(s.file)
 		s.encoder = gob.NewEncoder(s.buffer)
 	}

@@ -1,2 +1,3 @@
-// Package proving looks up records, and verifies their proofs against a command's trust file or root zone, which it also locates.
+// Package proving looks up records and verifies their proofs. It locates the trust file or root zone that a command verifies them
+// against.
 package proving

@@ -84,7 +84,7 @@ func (p *Prover) NewListResolverWithOptions(o ListOptions) lists.Resolver {
 func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
 	began := time.Now()
 
-	// Any row may depend on an unreachable country, because its record has moved there or its provider is there.
+	// Any row may depend on an unreachable country: the row's record may have moved to that country, or name a provider in it.
 	dead := p.outages.AbandonedServers()
 	if keepGoing && len(dead) > 0 {
 		q.Silence = deadCountryTimeout
@@ -138,7 +138,7 @@ func outagesOf(id registry.ID, found *resolver.Result, err error) (all []outage)
 	return all
 }
 
-// noteResult clears the outages of the records that were verified in found, which may be nil.
+// noteResult clears the outages of the records that a lookup verified. The result may be nil.
 func (p *Prover) noteResult(found *resolver.Result) {
 	if found == nil {
 		return

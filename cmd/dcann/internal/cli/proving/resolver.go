@@ -29,7 +29,7 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// SignerFor returns a grant.Signer for key, with the ID that the key has in own, the organisation's record. It fails unless key
+// SignerFor returns a grant.Signer for key, with the ID that the key has in the given organisation's record. It fails unless key
 // is a current signing key of an active organisation.
 func SignerFor(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
@@ -174,8 +174,8 @@ func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duratio
 
 var cacheUnusable = errtag.New("Check that directory's owner and free space, or name another directory with --wallet.")
 
-// outcome converts a lookup error into a user-facing error. The current argument says whether the result includes every
-// acknowledged write.
+// outcome converts a lookup error into a user-facing error. The last argument says whether the result includes every acknowledged
+// write.
 func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {

@@ -10,7 +10,7 @@ import (
 )
 
 // The proofs of a passport and of its foreign provider are each printed with their own time. The provider's proof can be older
-// than the passport, so printing only that time would date the passport before it existed.
+// than the passport. With only that time, the passport would seem to have been proved before it existed.
 func TestEachProofIsPrintedWithItsOwnTime(t *testing.T) {
 	t.Parallel()
 

@@ -88,7 +88,8 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 		}
 	}
 
-	// A passport may have left this country and returned. The log key that signed its departure may since have been retired.
+	// A passport may have left this country and returned. The log key that signed its departure may since have been retired, so
+	// include the country's former log keys.
 	for _, log := range z.Find(b.Country()).Logs {
 		if log.Ended && len(b.Record.Closings) > 1 {
 			t.Text = append(t.Text, proof.FormerLogLine(log.Key)...)

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file makes an explicit --trust flag take effect in commands that otherwise need no proof. DCANN_TRUST is ignored here,
-// because it applies to many commands, which may query other registries.
+// This file makes an explicit --trust flag take effect in commands that otherwise need no proof. DCANN_TRUST does not trigger
+// these checks: it applies to many commands, and some of them may query a registry that its file does not cover.
 
 var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
 

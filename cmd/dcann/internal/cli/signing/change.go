@@ -52,7 +52,7 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	return PrintChangeResult(c.Session, result)
 }
 
-// ApplyUpdate is like Apply, but submits an update operation. The edit function modifies a copy of the current record, which must be
+// ApplyUpdate is like Apply, but submits an update operation. Its callback modifies a copy of the current record, which must be
 // of the given kind.
 func (c *Change) ApplyUpdate(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
@@ -95,8 +95,8 @@ func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, cli
 			return wallet.Letter{}, err
 		}
 
-		// If the old country has lost a transfer, the holder may do only two things there: repeat the transfer, or first undo
-		// what a thief has signed.
+		// A passport's old country may have lost its transfer to another country. In the old country, the holder may then only
+		// repeat the transfer, or first undo what a thief has signed.
 		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
 			return wallet.Letter{}, refusal
 		}

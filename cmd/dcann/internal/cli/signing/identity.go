@@ -11,7 +11,7 @@ import (
 const IdentityChangeAdvice = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
-// IsIdentityChange reports whether the next operation changes an organisation's name, LEI, jurisdiction, roles or domain.
+// IsIdentityChange reports whether the operation in next changes an organisation's name, LEI, jurisdiction, roles or domain.
 func IsIdentityChange(history *registry.Replay, next registry.Content) bool {
 	if next.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
 		return false
@@ -28,8 +28,8 @@ func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, 
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnIfAccreditationWouldLapse calls Warn if the next operation would return an accredited organisation to pending status, and reports whether it
-// warned. The gentler argument holds advice on avoiding the outage.
+// WarnIfAccreditationWouldLapse calls Warn if the next operation would return an accredited organisation to pending status, and
+// reports whether it warned. The argument named gentler is advice on how to avoid the resulting outage.
 func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
 	gentler string) (bool, error) {
 	if !IsIdentityChange(history, next) {

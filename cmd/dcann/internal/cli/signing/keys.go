@@ -58,7 +58,7 @@ type KeyAddition struct {
 	Args []string
 }
 
-// EditKeys applies e to the keys of the record r. The past argument holds the record's earlier operations.
+// EditKeys applies e to the keys of the record r. It needs the record's earlier operations, which the caller passes as past.
 func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {

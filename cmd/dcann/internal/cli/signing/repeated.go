@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// orEarlierCreate returns l, an organisation's create operation, unless the same record was registered before. In that case it
-// returns the earlier create operation. Resubmitting that operation yields the original result, so no second organisation is
+// orEarlierCreate takes l, an organisation's create operation. If the same record was registered before, it returns the earlier
+// create operation, and otherwise l. Resubmitting the earlier operation yields the original result, so no second organisation is
 // created.
 func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))

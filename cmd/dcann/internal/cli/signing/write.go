@@ -117,8 +117,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	return l, result, err
 }
 
-// say prints a message from the wallet library. It rewords the warning about changes made elsewhere, so that the user does not
-// think that the change just accepted has failed.
+// say prints a message from the wallet library. It rewords the warning about changes made elsewhere, because the original could
+// suggest that the user's own change has failed, although it was accepted.
 func (sub Submission) say(s *program.Session, format string, args []any) {
 	for _, arg := range args {
 		err, _ := arg.(error)

@@ -19,7 +19,7 @@ const ReusedIDWarning = "WARNING: the id %s has named another key before. A prog
 
 // Change is a change to an organisation's signing keys. Apply processes the fields in the order of their declaration.
 type Change struct {
-	Remove  []string // key IDs; removing a key that is not retired treats it as stolen
+	Remove  []string // key IDs; a key that is removed without being retired counts as stolen
 	Retire  []string // key IDs
 	Stolen  []StolenKey
 	Replace []Key // new keys; ID names the key to replace, and is optional if only one key qualifies
@@ -37,9 +37,9 @@ type StolenKey struct {
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply applies c to r, the record of an operation issued at iat. The past argument holds the organisation's earlier operations.
-// The returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record.
-// Notes and errors refer to the flags of "dcann org update".
+// Apply applies c to r, the record of an operation issued at iat. The caller passes the organisation's earlier operations as
+// past. The returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the
+// record. Notes and errors refer to the flags of "dcann org update".
 func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (notes []string, err error) {
 	e := &editor{Record: r, past: past, ring: registry.KeyringOf(past), iat: iat}
 	err = e.apply(c)
@@ -163,8 +163,8 @@ func remedy(r *registry.Record) string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		// Never reuse an ID, even one that this same key had before. Removing the key invalidated its signatures, and the old ID
-		// would make them valid again.
+		// Never reuse an ID, even one that this same key had before. Removing the key invalidated its signatures, and adding it
+		// under its old ID would make them valid again.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {
@@ -173,7 +173,7 @@ func (e *editor) add(k Key) error {
 	return nil
 }
 
-// replace retires a key and lists its successor, which may be listed already.
+// replace retires a key, and adds its successor to the record unless the record already has it.
 func (e *editor) replace(next Key) error {
 	if i := slices.IndexFunc(e.ring, func(k registry.KeySpan) bool { return k.Key == next.Key && !k.InUse() }); i >= 0 {
 		return invalid("--replace: that key was listed before as %s, and is no longer in use: make a new one (dcann key new)",

@@ -125,7 +125,7 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 }
 
 // resume returns the number of identifiers in the file before its first gap. A killed run may have left a gap filled with NUL
-// bytes. If the file does not contain identifiers, resume fails, because the run would overwrite it.
+// bytes. If the file holds something other than identifiers, resume fails, so that the run does not overwrite it.
 func (f *fill) resume() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {

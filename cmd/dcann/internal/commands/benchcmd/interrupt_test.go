@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A signal cancels a command's context. Each of these commands would otherwise run for an hour, or until its request times out.
+// A signal cancels a command's context. If it ignored the signal, each of these commands would run for an hour, or until its
+// request timed out.
 func TestCommandsEndWhenInterrupted(t *testing.T) {
 	t.Parallel()
 
@@ -44,8 +45,8 @@ func TestCommandsEndWhenInterrupted(t *testing.T) {
 	cases.Wait()
 }
 
-// interruptAtFirstRequest runs a bench command, cancels it at its first request, and returns an error if it does not
-// end.
+// interruptAtFirstRequest runs a bench command, and cancels its context at the first request. It returns an error if the command
+// does not end.
 func interruptAtFirstRequest(t *testing.T, line string, hangs bool) error {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()

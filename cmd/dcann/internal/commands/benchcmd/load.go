@@ -30,7 +30,7 @@ type sender interface {
 type loadRun struct {
 	target   host
 	conns    int
-	duration time.Duration // 0 runs until the workers have no more requests
+	duration time.Duration // if 0, the run lasts until the workers have no more requests
 	rate     float64       // requests per second over all connections; 0 is unlimited
 	requests int           // total number of requests that the workers have; 0 if unknown
 	worker   func(i int) sender

@@ -128,8 +128,8 @@ func (w *batchWorker) next() ([]byte, bool) {
 
 var foundStatus = []byte(`,"status":200,`)
 
-// count counts the lines with status 200 without parsing them. Parsing would cost the load generator more than the response costs
-// the node. An API test pins this line format.
+// count returns the number of lines with status 200, and of other lines. It does not parse the lines, because that would cost the
+// load generator more than the response costs the node. An API test pins the line format.
 func (w *batchWorker) count(body []byte) (delivered, refused int) {
 	delivered = bytes.Count(body, foundStatus)
 	return delivered, w.size - delivered

@@ -225,8 +225,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 
 var endpointMember = []byte(`"endpoints":`)
 
-// await polls one node until it shows the expected state. If shown is true, the passport's strand must have an endpoint.
-// Otherwise it must have none.
+// await polls one node until the passport's strand has an endpoint or, if the last argument is false, until it has none.
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()

@@ -42,7 +42,7 @@ func (p *cosigning) loadKey(a *program.Session) error {
 	return program.ClassifyConfigError(err)
 }
 
-// loadOwnKey calls loadKey, and ties the server's marker file to that key.
+// loadOwnKey calls loadKey, and uses the public key as the server's identity for its marker file.
 func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err

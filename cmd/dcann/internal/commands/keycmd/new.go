@@ -84,8 +84,8 @@ func runNew(opts *newOptions) error {
 	return showKey(s, keyring.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Encrypted: opts.seal})
 }
 
-// createEncrypted writes a new, passphrase-encrypted key to the file out, or under name in the wallet directory. The plaintext
-// key never touches the disk.
+// createEncrypted writes a new, passphrase-encrypted key, either to the given path or under the given name in the wallet
+// directory. The plaintext key never touches the disk.
 func createEncrypted(s *program.Session, out, name string, key jws.PrivateKey) (file string, err error) {
 	file = out
 	if name != "" {

@@ -71,8 +71,8 @@ func showLoadedCertificates(ctx context.Context, op *admin) error {
 		return err
 	}
 
-	// An unresponsive member still gets a row. Otherwise, a comparison with the output of --dir could miss that the directory
-	// lacks this member.
+	// An unresponsive member still gets a row. Without that row, a user who compares this list with the output of --dir might not
+	// notice that the member's certificate is missing from the directory.
 	loaded := certificates{}
 	var silent []string
 	for _, member := range o.Nodes {

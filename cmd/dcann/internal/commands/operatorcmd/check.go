@@ -102,7 +102,7 @@ type checkResult struct {
 	wire.CheckReport
 	Clock wire.ClockReport `json:"clock"` // the queried node's clock
 
-	Histories *wire.HistoryCheck `json:"histories,omitzero"` // result of verifying that node's record histories; only with --full
+	Histories *wire.HistoryCheck `json:"histories,omitzero"` // result of --full, which verifies each record's history
 }
 
 func writeCheck(w io.Writer, r wire.CheckReport) {

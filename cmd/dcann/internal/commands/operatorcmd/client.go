@@ -125,7 +125,7 @@ func checkAdminSocket(address string) error {
 }
 
 // long returns a client for slow calls that copy or compare a whole registry. Unless --timeout was given, such a call has no
-// overall deadline, and fails only if the node sends nothing for the default timeout.
+// overall deadline. It fails only if the node stays silent for as long as the default timeout.
 func (o admin) long(c *cobra.Command) *admin {
 	if !c.Flags().Changed("timeout") {
 		o.Timeout = 0

@@ -52,8 +52,8 @@ by more than 5 s.`,
 	})
 }
 
-// writeAhead lists the log entries whose timestamps are later than the node's clock. It writes nothing unless registry time is
-// ahead of that clock.
+// writeAhead prints the log entries whose timestamps are later than the node's clock. It prints nothing unless the registry's
+// time is ahead of that clock.
 func writeAhead(w io.Writer, r wire.ClockReport) {
 	if r.Ahead == 0 {
 		return

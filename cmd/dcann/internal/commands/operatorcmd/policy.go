@@ -217,7 +217,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
-		kept := p // the baseline for key changes; with --successor, it has none of the old keys
+		kept := p // new keys are compared with these; --successor has already dropped the old keys
 		p.Version++
 		if f.Changed("accreditation") {
 			if p.Accreditation, _, err = a.Keyring().RotationKeys(parts.accreditation); err != nil {

@@ -55,7 +55,7 @@ func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *r
 }
 
 // refuseUnnamed returns an error if any keys would be dropped or promoted without being named. It prints one command line that
-// keeps them, and one that confirms the change. The unlisted argument holds the restricted keys that are missing from the next
+// keeps them, and one that confirms the change. The last argument holds the restricted keys that are missing from the next
 // policy's service keys.
 func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multikey) error {
 	if len(dropped)+len(promoted) == 0 {

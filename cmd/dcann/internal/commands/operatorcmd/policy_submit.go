@@ -60,8 +60,8 @@ func submitPolicy(ctx context.Context, op *admin, text []byte) error {
 	return op.app.Show(map[string]bool{"inForce": true}, func(io.Writer) {})
 }
 
-// confirmPolicy prompts if the policy drops or promotes an accreditation key. It lets an invalid or out-of-sequence policy
-// through, for the node to reject.
+// confirmPolicy prompts if the policy drops or promotes an accreditation key. It does not stop an invalid or out-of-sequence
+// policy, because the node will reject that.
 func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 	next, _, err := parsePolicy(text)
 	if err != nil || op.app.Yes {

@@ -82,8 +82,9 @@ func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ 
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)
 		further := t.Index > survivor.Index || t.Term > survivor.Term
 
-		// A node that crashed soon after a restore may not know its own timeline yet. In that case compare Raft terms, if the
-		// backup files record one.
+		// A backup from an unrelated timeline that records no Raft term cannot be compared, so it counts as ahead. The exception
+		// is a node with no timelines, which may have crashed soon after a restore. Such a node is compared by index and term
+		// alone.
 		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
 		if !replaced && (further || incomparable) {
 			return t, true

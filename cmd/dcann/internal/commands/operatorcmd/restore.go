@@ -103,8 +103,8 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	return runRestore(c.Context(), a, o, config)
 }
 
-// complete validates the flags, and returns the node's settings. With --plan or --rehearse, the configuration file is optional,
-// and the settings are zero without it.
+// complete validates the flags, and returns the node's settings. With --plan or --rehearse, the configuration file is optional.
+// If there is no file, the settings are zero.
 func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
 	if err := o.Begin(a); err != nil {
 		return config, err
