@@ -65,8 +65,8 @@ func keyOf(account string) []byte {
 }
 
 // link durably stores want as the account's link. If the account has an unexpired link to another passport, link changes nothing
-// and returns that link. The caller can pass the ID of a deactivated passport as gone, to overwrite an unexpired link to that
-// passport.
+// and returns that link. The exception is a link to the deactivated passport that the caller passes in the gone parameter: that
+// link is overwritten.
 func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)

@@ -259,8 +259,8 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	expect(late, used)
 }
 
-// A token request that fails because the registry is down does not use up the code. Even so, only one request at a time can use
-// the code, and only one can succeed.
+// A token request that fails because the registry is down does not use up the code. However, only one request at a time can use
+// the code, and only one request can succeed.
 func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 	s := newFixture(t)
 	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
@@ -309,7 +309,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	s.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.AccountLinked)
 	s.SetFault(s.alice.ID, nil)
-	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // stronger than Deactivate's key
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that Deactivate signs with
 	s.alice.Update()
 	s.alice.Deactivate()
 	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)

@@ -20,7 +20,7 @@ var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access to
 
 // addUserInfo adds the claims from the userinfo endpoint, because many identity providers omit them from the ID token. AD FS and
 // Entra ID can reject their own access token at that endpoint. addUserInfo then returns errUserInfoRefused, and the caller
-// continues with the ID token alone. An outage returns a different error, which fails the login. Otherwise the holder would get
+// continues with the ID token alone. An outage returns a different error, which fails the login, so that the holder does not get
 // an identity link with claims missing.
 func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
 	if l.oidc.UserInfoEndpoint() == "" {
@@ -50,8 +50,8 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return nil
 }
 
-// unverify deletes the NAME_verified flags of one claim. The last argument is the identity provider's name for the claim. NAME
-// can be that name or the attestor's name for the claim.
+// unverify deletes the flags that mark one claim as verified. The parameter "their" is the identity provider's name for the
+// claim. A flag is called NAME_verified, where NAME is either the provider's or the attestor's name for the claim.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
 		name, ok := strings.CutSuffix(flag, "_verified")

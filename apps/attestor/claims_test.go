@@ -11,7 +11,7 @@ import (
 )
 
 // With RequireVerified, a phone number is attested only if the provider marks that same number as verified. The fixture's
-// provider calls the claim msisdn, and the attestor's name for it ("our name" below) is phone_number.
+// provider calls the claim msisdn. The attestor calls it phone_number, which the cases below refer to as "our name".
 func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
 	const (
@@ -87,7 +87,7 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	}
 }
 
-// The fixture's provider has no pushed authorization endpoint, and accepts only PS256 client assertions. It therefore does not
+// The fixture's provider has no pushed authorization endpoint. It also accepts only PS256 client assertions, so it does not
 // support the ES256 key that newKey returns.
 func TestAttestorIsUnreadyIfIdentityProviderIsIncompatible(t *testing.T) {
 	s := newFixture(t)

@@ -95,7 +95,7 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 
 	answer, err := l.post(ctx, form, l.secret() != "")
 	if err == nil && answer.Error == "invalid_client" && l.secret() != "" {
-		// The metadata does not say whether the secret belongs in Basic authentication or in the form. Retry with it in the form.
+		// Basic authentication failed, so retry with the secret in the form. The metadata does not say which of the two to use.
 		form.Set("client_secret", l.secret())
 		answer, err = l.post(ctx, form, false)
 	}

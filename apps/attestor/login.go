@@ -181,7 +181,7 @@ func (a *Attestor) refusalFor(err error) *refusal {
 	return refuse("server_error", "the attestor could not verify your login: try again, or tell its staff")
 }
 
-// claimsOf returns the person's claims for a link of this kind.
+// claimsOf returns the person's claims for the given kind of identity link.
 func (a *Attestor) claimsOf(user *person, kind grant.LinkKind) (map[string]any, *refusal) {
 	claims, wrong := attest.NormaliseClaims(kind, user.claims, a.Now())
 	if wrong != nil {

@@ -94,7 +94,7 @@ func (c *codes) settle(code string, err error) {
 	delete(c.byCode, code)
 }
 
-// use records a verified assertion, and reports whether this is its first use. Call it only after take has succeeded.
+// use records a verified assertion, and reports whether it is new. Call use only after take has succeeded.
 func (c *codes) use(a *grant.Assertion) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -52,7 +52,7 @@ type Config struct {
 type Coalition struct {
 	Config
 	store     store
-	founded   time.Time // when the store was created
+	founded   time.Time // when the coalition's store was created
 	questions []byte
 	offer     atomic.Pointer[offer]   // nil until prepare has verified the coalition's record
 	table     atomic.Pointer[release] // the newest stored table, or nil
@@ -140,8 +140,8 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's verified record allows its offer, and signs the offer. Gates reject the grants of a
-// suspended coalition. Without this check, it would publish an empty table, and could never replace that table.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. Gates reject a suspended coalition's
+// grants, so without this check the coalition would publish an empty table, which it could never replace.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
@@ -191,7 +191,7 @@ func (c *Coalition) note(change func(*Status)) {
 	change(&c.status)
 }
 
-// exclusively calls do while no other poll or count runs.
+// exclusively runs the given function while no other poll or count runs.
 func (c *Coalition) exclusively(ctx context.Context, do func() error) error {
 	select {
 	case c.work <- struct{}{}:

@@ -125,7 +125,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		moved.Paths = s.storeAnswer(alice, second, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.SessionAt(s.vault).Replace(t.Context(), old.Name, alice.GiveGrant(second, moved)))
 
-		// It learns of the third vault from the redirect of a member who joins.
+		// The coalition learns of the third vault from the redirect of a member who joins.
 		_, g := s.addMember(third, answer(1, 2))
 		link := s.request().Approved(g)
 		for address, want := range map[string]int{

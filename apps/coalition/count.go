@@ -49,7 +49,7 @@ const (
 
 // reading is the result of reading one member's answer.
 type reading struct {
-	from, at member // from is the stored grant; at is its last successor, or equals from
+	from, at member // "from" is the stored grant; "at" is its last successor, or the same grant if it has none
 	outcome  GrantOutcome
 	passport registry.ID
 	iat      int64
@@ -90,7 +90,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	err := scan(ctx, c.store, member{provider: provider}.key(), func(name string, learned int64) {
 		m := member{provider, grant.Name(name)}
 		r := reading{from: m, at: m}
-		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // past any grant's lifetime; this needs no reply from the gate
+		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // older than any grant's lifetime, so no need to ask the gate
 			r.outcome = GrantEnded
 		}
 		all = append(all, r)
@@ -151,8 +151,8 @@ func (c *Coalition) read(ctx context.Context, r *reading) GrantOutcome {
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
 		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
-			// These errors are temporary. But a table waits for Unreadable answers, so that outcome would let one member delay
-			// every table.
+			// These errors are temporary, but do not return Unreadable: publication waits for Unreadable answers, so one member
+			// could delay every table.
 			return ReadRefused
 		case isTemporary(err):
 			return Unreadable

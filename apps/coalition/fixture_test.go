@@ -79,7 +79,7 @@ func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 	return s
 }
 
-// restart reopens the store, and creates a new Coalition on it. If wrap is not nil, the coalition uses the store through wrap.
+// restart reopens the store, and creates a new Coalition on it. The wrap function, if not nil, wraps the store first.
 func (s *fixture) restart(wrap func(storage.Rows) storage.Rows) (err error) {
 	if s.config.Rows != nil {
 		s.must(s.config.Rows.Close())

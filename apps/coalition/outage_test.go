@@ -111,7 +111,7 @@ func (s *fixture) countReads() *atomic.Int32 {
 	return reads
 }
 
-// listProviders makes Config.Providers return the fixture's vault, the providers in more, and err.
+// listProviders makes Config.Providers return the fixture's vault and any additional providers, together with err.
 func (s *fixture) listProviders(err error, more ...registry.ID) {
 	s.Providers = func(context.Context) ([]registry.ID, error) {
 		return slices.Concat(more, []registry.ID{s.vault.ID}), err
@@ -176,8 +176,8 @@ func TestOnlyFailedReadsAreRetried(t *testing.T) {
 	})
 }
 
-// With MaxMembers = 1, the second member is left out because the first has joined. One person could thus change two of the
-// table's counts, and the noise is too small to hide that.
+// With MaxMembers = 1, the second member is left out because the first has joined. The first member's joining thus changes two of
+// the table's counts, but the noise only hides a change in one.
 func TestTableIsWithheldWhenMemberLimitIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -90,7 +90,7 @@ func (c *Coalition) PollAndPublish(ctx context.Context) error {
 				"the data directory was created after the period began, "+
 				"so an earlier installation may have published the table already. If none did, run dcann coalition publish",
 				period.Name)
-		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // another count would not help: the last one already removed the ended grants
+		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // a recount cannot help: the last count already removed the ended grants
 			return tooManyMembersError(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
 			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
@@ -102,8 +102,8 @@ func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	})
 }
 
-// PublishTableNow publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
-// Unavailable while answers cannot be read or a gate has too many members. It fails with kind Conflict if the current
+// PublishTableNow publishes the next table now, even if its period has not ended. If some answers cannot be read or a gate has
+// too many members, it fails with kind Unavailable, unless the partial flag is set. It fails with kind Conflict if the current
 // period already has a table.
 func (c *Coalition) PublishTableNow(ctx context.Context, partial bool) (count *AnswerCountResult, _ error) {
 	err := c.exclusively(ctx, func() error {

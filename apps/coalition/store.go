@@ -85,9 +85,9 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table whose period begins at start. It refuses if the previous table's period ends later than that. This
-// commit is the only one that saves the table's counts, and they are served only after it. A crash therefore cannot produce two
-// tables for one period.
+// release stores a table whose period begins at the given start time. It fails if the previous table's period ends after that
+// time. The table's counts are saved only by this commit, and are served only after it, so a crash cannot produce two tables for
+// one period.
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release
@@ -153,8 +153,8 @@ func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 // errCrowded means that a gate has more grants than MaxMembers.
 var errCrowded = errors.New("the vault has more members than --max-members allows")
 
-// apply adds and removes members of one gate, and stores cursor unless it is empty. If an addition would raise the member count
-// above limit, apply drops that addition, applies the other changes, and returns errCrowded.
+// apply adds and removes members of one gate, and saves the cursor unless it is empty. If an addition would raise the member
+// count above the limit, apply drops that addition, applies the other changes, and returns errCrowded.
 func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, limit int, now time.Time) error {
 	var crowded error
 	err := s.rows.Update(ctx, func(t storage.Tx) error {

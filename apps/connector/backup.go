@@ -41,7 +41,7 @@ type BackupInfo struct {
 	Customers int `json:"-"`
 }
 
-// WriteBackup writes a consistent snapshot of rows to w. Connectors can keep using the store during the backup.
+// WriteBackup writes a consistent snapshot of the store to w. Connectors can keep using the store during the backup.
 func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
 	header, err := json.Marshal(BackupInfo{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
 	if err != nil {

@@ -1,6 +1,6 @@
 // Package connector assembles a company's connector (docs/apps/connector.md). For the company's applications, the connector is an
-// OpenID Connect provider (package login), a REST API (api) and a webhook sender (webhooks). Package updates keeps it up to date,
-// and package customers stores its data.
+// OpenID Connect provider (package login), a REST API (package api) and a webhook sender (package webhooks). The connector's data
+// is stored by package customers, and kept up to date by package updates.
 //
 // Start reading at package customers. Backup and restore are in backup.go.
 package connector
@@ -102,7 +102,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.Mount(c.Public) // Settings.Check also calls assemble, and mounting there would log each route
+	c.Login.Mount(c.Public) // not done in assemble, because Settings.Check would then log each route
 	return c, nil
 }
 

@@ -112,7 +112,7 @@ func (s *fixture) runWithKills() {
 		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
 	})
 
-	s.loseNotices.Store(true) // forces polling, which the survivor does only after it takes over the lease
+	s.loseNotices.Store(true) // forces polling, which the survivor starts once it takes over the lease
 	s.revoke(all[0])
 	s.awaitWebhooks(all)
 
@@ -131,7 +131,7 @@ type holder struct {
 	events []customers.EventType // the events that the application must receive
 }
 
-// request builds a request with a form body. header alternates names and values.
+// request builds a request with a form body. The header arguments alternate between names and values.
 func request(method, address, path, body string, header ...string) *http.Request {
 	r := rogue.Must(http.NewRequest(method, "http://"+address+path, strings.NewReader(body)))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

@@ -71,7 +71,7 @@ type attempt struct {
 	accepted     bool
 }
 
-// newFixture configures the connectors without starting them. store is a database URL, or "" for the embedded store.
+// newFixture configures the connectors without starting them. The store argument is a database URL, or "" for the embedded store.
 func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixture {
 	binary := proc.DcannBinaryPath(t)
 	dir := t.TempDir()

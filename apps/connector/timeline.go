@@ -22,13 +22,13 @@ type timelineRow struct {
 	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible is the last backup time that was not in the far future. It is used whenever BackedUp is in the far future.
-	// BackedUp is not overwritten in that case, because the current clock may be the one that is wrong.
+	// Credible is the last backup time that was not in the far future. While BackedUp is in the far future, Credible is used in
+	// its place. BackedUp is still kept, because it may be right and the current clock wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 
-// LoadOrCreateTimeline returns the timeline of an open connector's store, and creates one if there is none. If the timeline exists, Timeline
-// writes nothing, so it works on a full disk or a read-only database.
+// LoadOrCreateTimeline returns the timeline of an open connector's store, and creates one if there is none. If the timeline
+// exists, nothing is written, so the call works on a full disk or a read-only database.
 func LoadOrCreateTimeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
 	var row timelineRow
 	err := rows.View(ctx, row.read)
@@ -108,7 +108,7 @@ func (row *timelineRow) read(r storage.Reader) error {
 	return json.Unmarshal(value, row)
 }
 
-// begin makes row a new timeline, and stores it.
+// begin fills in the row for a new timeline, and stores the row.
 func (row *timelineRow) begin(t storage.Tx) error {
 	*row = timelineRow{ID: rand.Text()}
 	return storage.PutJSON(t, keyTimeline, row)

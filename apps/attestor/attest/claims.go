@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// NormaliseClaims selects from known the claims that belong to kind, and converts them to the form that an attestation requires.
-// It derives age_over_18 from birthdate, and name from given_name and family_name. A malformed claim is omitted and reported in
-// the error; the valid claims are still returned.
+// NormaliseClaims selects the claims for the given kind of link from the map "known", and converts them to the form that an
+// attestation requires. It derives age_over_18 from the birthdate claim, and the name claim from given_name and family_name. A
+// malformed claim is omitted and reported in the error; the valid claims are still returned.
 func NormaliseClaims(kind grant.LinkKind, known map[string]any, now time.Time) (claims map[string]any, wrong error) {
 	claims = map[string]any{}
 	for _, name := range kind.Claims() {

@@ -97,7 +97,7 @@ type Login struct {
 	redirect, state, verifier string
 }
 
-// BeginLogin starts a login. When the holder has logged in, the attestor sends the browser to redirect.
+// BeginLogin starts a login. When the holder has logged in, the attestor sends the browser to the redirect URL.
 func (a *Client) BeginLogin(passport registry.ID, kind grant.LinkKind, redirect string) *Login {
 	l := &Login{attestor: a, redirect: redirect, state: rand.Text(), verifier: oauth2.GenerateVerifier()}
 	config := oauth2.Config{ClientID: string(passport), RedirectURL: redirect, Scopes: []string{kind.VCT()},

@@ -48,8 +48,8 @@ func loadVectors(t testing.TB) (v vectors, _ *Table) {
 	return v, table
 }
 
-// The table counts a coalition's members by age, income and the value that they compare. Each group's distribution and ranks must
-// equal those in testdata/vectors.json.
+// The table counts a coalition's members by age, by income, and by the value on which they are ranked. Each group's distribution
+// and ranks must equal those in testdata/vectors.json.
 func TestVectors(t *testing.T) {
 	v, table := loadVectors(t)
 	for _, g := range v.Groups {
@@ -227,8 +227,8 @@ func TestNoiseIsUnbounded(t *testing.T) {
 	}
 }
 
-// The interval from Rank.Low to Rank.High must contain the true ranks of all members who chose the range. This must hold for at
-// least 19 of 20 noisy tables.
+// The interval from PercentileRank.Low to PercentileRank.High must contain the true ranks of all members who chose the range.
+// This must hold for at least 19 of 20 noisy tables.
 func TestRankIntervalContainsTrueRank(t *testing.T) {
 	_, table := loadVectors(t)
 	flips := seededBits(2)

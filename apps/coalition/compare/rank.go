@@ -58,8 +58,8 @@ type PercentileRank struct {
 	High int `json:"high"`
 }
 
-// PercentileRank returns a member's rank. The argument is the index of the range that the member chose for RankedQuestionName. Rank returns nil
-// if the group is smaller than MinGroupSize.
+// PercentileRank returns a member's rank, or nil if the group is smaller than MinGroupSize. The argument is the index of the
+// range that the member chose for RankedQuestionName.
 func (d Distribution) PercentileRank(value int) *PercentileRank {
 	if d.Size < MinGroupSize {
 		return nil

@@ -62,7 +62,7 @@ func (t *Table) Sign(by grant.Signer) (string, error) {
 	return m.Compact(), nil
 }
 
-// nest converts the flat counts to nested arrays, with one level for each question in names.
+// nest converts the flat counts to nested arrays, with one level for each of the named questions.
 func (q *Questions) nest(counts []int64, names []string) any {
 	if len(names) == 1 {
 		return counts

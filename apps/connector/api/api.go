@@ -28,10 +28,10 @@ const DefaultStallTimeout = time.Minute
 // Config holds the API's dependencies and settings.
 type Config struct {
 	Store *customers.Store
-	Rows  storage.Rows // the same rows as Store's; used for idempotency keys
+	Rows  storage.Rows // the storage that Store also uses; holds idempotency keys
 
-	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike Store, neither accepts a stale
-	// proof.
+	// Company verifies identity links, and Resolver verifies the provider before an append. Neither accepts a stale proof,
+	// although Store does.
 	Company  *company.Company
 	Resolver *resolver.Resolver
 

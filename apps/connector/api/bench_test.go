@@ -138,7 +138,7 @@ func (s *fixture) readDirectly(byVault map[*gatetest.Vault][]*holder) {
 	workers.Wait()
 }
 
-// memoryGained returns the peak growth of heap objects and stacks, in bytes, while work runs.
+// memoryGained returns the peak growth of heap objects and stacks, in bytes, while the given function runs.
 func memoryGained(work func()) (most uint64) {
 	used := func() uint64 {
 		samples := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}

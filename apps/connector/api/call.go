@@ -136,8 +136,8 @@ func (c *call) body() ([]byte, error) {
 // retryBudget is the total time that one step of a request may spend waiting when a gate asks it to retry.
 const retryBudget = 10 * time.Second
 
-// withRetries calls the do function, and retries after a rate limit or after a temporary error with a short Retry-After. It does
-// not retry once the response has started.
+// withRetries calls the given function, and retries it after a rate limit or after a temporary error with a short Retry-After. It
+// does not retry once the response has started.
 func (c *call) withRetries(ctx context.Context, do func() error) error {
 	left := retryBudget // only waiting uses up the budget, because the call itself may be slow
 	temporary := func(err error) (bool, time.Duration) {

@@ -77,9 +77,9 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// entitlements returns an entitlement for each grant with a scope that satisfies the need, and keeps only such scopes in it. It
-// returns an error if there is no such grant. Active grants sort first, then those that cover the most months, then the newest.
-// Ended grants are omitted, but if all have ended, the newest is returned.
+// entitlements returns one entitlement for each grant that has a scope satisfying the need, or an error if there is no such
+// grant. Each entitlement holds only the scopes that satisfy the need. Active grants sort first, then those that cover the most
+// months, then the newest. Ended grants are omitted, but if all have ended, the newest is returned.
 func (c *call) entitlements(customer *customers.Customer, what string, met need) (found []entitlement, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {
@@ -112,9 +112,9 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// access opens vault sessions for the entitlements that satisfy the need. It returns at least one entitlement, and at most limit.
-// It skips a grant that the vault rejects permanently. It fails on an outage, because the response would otherwise be silently
-// incomplete.
+// access opens vault sessions for the entitlements that satisfy the need. It returns at least one entitlement, and no more than
+// the limit. It skips a grant that the vault rejects permanently. An outage makes it fail, because skipping that grant would
+// leave the response silently incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
 	if err != nil {

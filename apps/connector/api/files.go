@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// all is the limit that makes call.access return every usable grant.
+// The constant "all" is the limit that makes call.access return every usable grant.
 const all = -1
 
 // strand combines a strand, the grant under which it is accessed, and the scopes that cover it.
@@ -41,7 +41,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		var whole grant.Permission // the scopes without shapes, combined: a strand's classes may span several of them
+		var whole grant.Permission // merges the scopes that list no shapes, because a strand's classes may span several scopes
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {
 				whole.Class = union(whole.Class, scope.Class...)

@@ -179,7 +179,8 @@ func (s *fixture) put(h *holder, name, text string) {
 	}
 }
 
-// intercept routes the vault's requests whose "METHOD /path" contains part to h. All other requests go to the gate.
+// intercept routes a request for the vault to the handler h if its "METHOD /path" contains the given substring. All other
+// requests go to the gate.
 func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
 	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.Method+" "+r.URL.Path, part) {
@@ -198,7 +199,7 @@ type answer struct {
 	readErr error // set if the body was aborted
 }
 
-// send sends a request such as "GET /v1/events". headers alternates names and values.
+// send sends a request such as "GET /v1/events". The header arguments alternate between names and values.
 func (s *fixture) send(secret, request, body string, headers ...string) answer {
 	s.Helper()
 	method, path, _ := strings.Cut(request, " ")

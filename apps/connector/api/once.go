@@ -62,8 +62,8 @@ var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge,
 // sent sets t.Sent, unless err shows that the gate stored nothing.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
 
-// once runs an append at most once per idempotency key, and writes the response. It replays the stored response if there is one.
-// Otherwise it calls the do function, which keeps running even if the application disconnects.
+// once runs an append at most once per idempotency key, and writes the response. If a response is already stored, it is replayed.
+// If not, the given function is called, and keeps running even if the application disconnects.
 func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {
@@ -110,7 +110,7 @@ func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) 
 	return c.json(http.StatusCreated, answer)
 }
 
-// claim reads the key's row into t. If the row has no stored response, it takes a lease on the key.
+// claim reads the key's row into t, and takes a lease on the key if the row has no stored response.
 func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	if err := tx.Lock(rowKeys); err != nil {
 		return err

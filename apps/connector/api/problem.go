@@ -36,7 +36,7 @@ var statuses = map[grant.Reason]int{
 	IdempotencyKeyReused: http.StatusUnprocessableEntity,
 	InProgress:           http.StatusConflict,
 	OutcomeUnknown:       http.StatusConflict,
-	vault.Unauthorised:   http.StatusForbidden, // about the company's key; a 401 would suggest a wrong application secret
+	vault.Unauthorised:   http.StatusForbidden, // the gate rejected the company's key; a 401 would suggest a wrong application secret
 }
 
 // ProblemDetails is an error response (RFC 9457).
@@ -50,8 +50,8 @@ type ProblemDetails struct {
 	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; empty if Reason is vault.Internal
 }
 
-// ErrorLinePrefix starts the last line of a record stream that has failed. The rest of the line is a Problem and "}". No record
-// starts this way.
+// ErrorLinePrefix starts the last line of a record stream that has failed. The rest of the line is a ProblemDetails in JSON,
+// followed by "}". No record starts this way.
 const ErrorLinePrefix = `{"error":`
 
 func (c *call) problem(err error) ProblemDetails {

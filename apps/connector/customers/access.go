@@ -61,9 +61,9 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	return a, nil
 }
 
-// recheck is like connect, but for a scan of all customers. It adds no cache entries, so a scan does not evict the sessions of
-// active customers. For an active permission it also skips the registry lookup of the holder, because the event stream reports
-// the holder's changes.
+// recheck is like connect, but for a scan of all customers. It adds no cache entries, so that a scan does not evict the sessions
+// of active customers. For an active permission, recheck skips the holder's registry lookup, because the event stream already
+// reports the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	g := p.stored()
 	cached, _ := s.accesses.GetIfPresent(p.Grant)
@@ -77,8 +77,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	}
 	a, refusal := resume(ctx, g)
 
-	// Drop the cached session, because the vault may allow less than before. During an outage, keep it, because a read could not
-	// open a new one.
+	// Drop the cached session, because the vault may allow less than before. Keep the session during an outage, because a read
+	// could not open a new one.
 	if !IsOutage(refusal) {
 		s.accesses.Invalidate(p.Grant)
 	}
@@ -119,7 +119,7 @@ func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *compan
 }
 
 // endIfVoided revokes a permission if the company's own verified record shows that the company was sold or lost its
-// accreditation. It does not take the vault's word for either.
+// accreditation. A vault's claim that either has happened is not trusted.
 func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool, _ error) {
 	why := s.company.Voided(ctx, held.stored())
 	if why == "" {
@@ -199,7 +199,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
-	for ref, g := range released { // the GiveUpGrant job lacks the passport ID, so only this call can follow a successor
+	for ref, g := range released { // try here first: the GiveUpGrant job lacks the passport ID, so it cannot follow a successor
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
 			_ = s.Jobs().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again

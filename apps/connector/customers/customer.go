@@ -111,9 +111,9 @@ type Permission struct {
 	Content grant.Content    `json:"content"`         // the grant's content, without Links
 	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of identity link in the grant; Access.Grant has their claims
 
-	// Text is the signed grant. A vault that has lost the grant can report a revocation only if it is sent this text. Text is
-	// empty if the grant contains identity links, because the store must not hold their claims. It is also empty in rows from
-	// before 0.20.0.
+	// Text is the signed grant. A vault that has lost the grant can report a revocation only if the connector sends it this text.
+	// Text is empty if the grant contains identity links, because the store must not hold their claims. It is also empty in rows
+	// from before 0.20.0.
 	Text string `json:"text,omitzero"`
 
 	Granted time.Time `json:"granted"`
@@ -132,8 +132,8 @@ type Permission struct {
 // Expires returns the expiry time of the current grant.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DeleteBy returns the deadline for deleting the data read under a permission. The deadline is the end of the permission or of
-// the passport, whichever is earlier, plus any promised retention period. DeleteBy returns the zero time if neither has ended.
+// DeleteBy returns the deadline for deleting the data read under a permission: the time at which the permission or the passport
+// ended, whichever was earlier, plus any promised retention period. It returns the zero time if neither has ended.
 func (p *Permission) DeleteBy() time.Time {
 	end := p.Closed
 	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {

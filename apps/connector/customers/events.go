@@ -92,8 +92,8 @@ func (t *tx) dropEvent(application string, passport registry.ID, id string) {
 	t.Delete(aboutKey(application, passport) + id)
 }
 
-// Events returns at most limit events of an application, oldest first. after is an event ID, or "" to start at the
-// oldest stored event.
+// Events returns an application's events, oldest first, up to the limit. The "after" argument is an event ID, or "" to start at
+// the oldest stored event.
 func (s *Store) Events(ctx context.Context, application, after string, limit int) (some []Event, _ error) {
 	if after != "" && !idPattern.MatchString(after) {
 		return nil, ErrBadCursor

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// This file decides whether a permission has expired. Applications delete data when a permission expires, so neither the
-// connector's clock nor a vault's clock may decide that alone. company.Status implements the rule.
+// This file decides whether a permission has expired. Applications delete data when a permission expires, so the decision must
+// not rest on the connector's clock alone, or on a vault's clock alone. company.Status implements the rule.
 
 const (
 	// proofLag is how long after a grant's expiry the registry may still serve proofs dated before the expiry.

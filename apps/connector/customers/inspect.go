@@ -17,7 +17,7 @@ type ServersToContact struct {
 	GiveUps  int            // number of given-up grants that it would end at those vaults
 }
 
-// ListServersToContact returns the servers that a connector would call if it were started on rows.
+// ListServersToContact returns the servers that a connector would call if it were started on the given store.
 func ListServersToContact(ctx context.Context, rows storage.Rows) (ServersToContact, error) {
 	c := ServersToContact{Webhooks: map[string]int{}}
 	err := inspect(ctx, rows, func(t *tx) {
@@ -80,7 +80,7 @@ func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 	})
 }
 
-// walk decodes every row with the prefix, calls visit on it unless visit is nil, and returns the number of rows.
+// walk decodes every row with the prefix, passes each to the visit function (which may be nil), and returns the number of rows.
 func walk[T any](ctx context.Context, t *tx, prefix string, visit func(storage.KeyValue[T])) (n int) {
 	for after := ""; ; {
 		t.Fail(ctx.Err())

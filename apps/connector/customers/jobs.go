@@ -27,13 +27,13 @@ const (
 	ResetVault     JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
 	InspectGrant   JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
 	GiveUpGrant    JobKind = "give-up-grant"  // ends a grant that no permission uses any more
-	EndGrant       JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless the old grant still works
+	EndGrant       JobKind = "end-grant"      // revokes a permission whose successor grant was revoked, unless its own grant still works
 )
 
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can remain after RemoveCustomer.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // the queue: the provider or country that the job queries; see IsRoutine
+	Lane     string      `json:"lane"`              // the queue: the provider or country that the job queries; see IsScanOrRecheck
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
 	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject hash, or a scan's position
@@ -141,7 +141,7 @@ const longestWait = 48 * time.Hour
 func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
 		// Only ApplyDeadlines and CheckPassport jobs are scheduled more than longestWait ahead. Any other job that is due so late
-		// was scheduled while a clock was fast, so run it now.
+		// must have been scheduled by a connector whose clock was ahead, so run it now.
 		misdated := r.Value.Kind != ApplyDeadlines && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
 		if !r.Value.Due.After(t.now) || misdated {
 			due = append(due, r.Value)
@@ -249,8 +249,9 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 }
 
 const (
-	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so a dead host causes a dial error. It
-	// is shorter than the request timeout, so a slow gate hits endGrantTimeout first and is not taken for dead.
+	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so that a dead host causes a dial
+	// error. It is shorter than the request timeout, so that a slow gate hits endGrantTimeout first, and is not mistaken for a
+	// dead one.
 	endGrantTimeout = 20 * time.Second
 
 	// endGrantRetries allows about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.
@@ -274,7 +275,7 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 	}
 
 	noGate := errors.Is(err, vault.Unreachable) || errors.Is(err, vault.WrongGate)
-	gone := noGate && asking.Err() == nil // after a timeout, the gate may only be waiting for a registry
+	gone := noGate && asking.Err() == nil // a timeout is inconclusive: the gate may just be waiting for a registry
 	if IsOutage(err) && !gone {
 		if j.Tries < endGrantRetries {
 			return err
@@ -296,7 +297,7 @@ func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
 	switch grant.ReasonOf(err) {
 	case grant.Revoked, grant.Expired, vault.NotFound:
 		return nil
-	case company.FalseSuccessor: // the holder has replaced the grant; the job lacks the passport ID to verify the successor
+	case company.FalseSuccessor: // the grant was replaced, but the job cannot verify the successor without the passport ID
 		return nil
 	}
 	return err
@@ -310,9 +311,9 @@ func (q Jobs) IsGrantInUse(ctx context.Context, ref GrantRef) (held bool, _ erro
 
 const fanOutPage = 100
 
-// scanPage runs one step of a scan of all customers or grants. It schedules the checks for one page, and then reschedules
-// itself for the next page. The next step queues behind those checks, so the queue stays short. It logs the first step, the
-// last step and every hundredth.
+// scanPage runs one step of a scan of all customers or grants. It schedules the checks for one page, and then reschedules itself
+// for the next page. The next step queues behind those checks, so the queue stays short. The first step, the last step and every
+// hundredth step are logged.
 func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	prefix := subjects
 	if j.Kind != CheckCountry {
@@ -352,7 +353,7 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	return nil
 }
 
-// fanOut schedules a check for each of the given rows of scan job j.
+// fanOut schedules a check for each row that the scan job j has found.
 func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 	for _, r := range some {
 		switch ref := (GrantRef{j.Provider, grant.Name(r.Key)}); j.Kind {

@@ -68,8 +68,8 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// The grant may have been revoked since the caller verified it. The connector would have ignored the receipt, because
-			// no permission used the grant yet. So check the grant again.
+			// The grant may have been revoked since the caller verified it. The connector would have ignored that revocation's
+			// receipt, because no permission used the grant yet. Check the grant again to catch this case.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -189,8 +189,8 @@ func (c *account) applyDeadlines() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	// Check a new key again shortly. A proof shows a change only once it is published, so the login may have accepted a key whose
-	// removal the event stream has already reported.
+	// If the key is new, check it again shortly. The event stream may already have reported the key's removal, while the login
+	// still accepted the key because proofs show a change only once it is published.
 	if !c.IsSignedInWith(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
@@ -296,7 +296,7 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 	c.recheckWithin(p, wait)
 }
 
-// recheckWithin schedules a check of p's grant after wait, unless an earlier check is already scheduled.
+// recheckWithin schedules a check of p's grant after the given delay, unless an earlier check is already scheduled.
 func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 	latest := c.t.now.Add(wait)
 	if !p.Recheck.After(c.t.now) || p.Recheck.After(latest) {

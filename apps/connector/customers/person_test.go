@@ -80,7 +80,7 @@ func (h *fixture) change(g *grant.Grant) {
 	h.applyFeedPage(g, customers.FeedPage{Changed: []grant.Name{g.Name}})
 }
 
-// expectEvents compares the types of an application's events with want, a space-separated list.
+// expectEvents checks the types of an application's events against a space-separated list.
 func (h *fixture) expectEvents(application, want string) {
 	h.Helper()
 	var got []string

@@ -42,8 +42,8 @@ type formatRow struct {
 	Company registry.ID `json:"company"`
 
 	// Webhooks lists every application that was ever configured on a connector of this store, and whether it has a webhook.
-	// During a rolling restart, the connectors' settings can differ. With this list, each can still update the customers of every
-	// application.
+	// During a rolling restart, the connectors' settings can differ. The list lets each connector update the customers of all
+	// applications, even those missing from its own settings.
 	Webhooks map[string]bool `json:"webhooks"`
 }
 
@@ -157,8 +157,8 @@ func (t *tx) keySegments(prefix string) (names []string) {
 // page is how many rows a background task reads in one transaction. The constant "all" means no limit.
 const page, all = 500, 1 << 30
 
-// batch is how many customers or events a background task changes in one transaction. Each of them takes about ten round trips to
-// PostgreSQL. Meanwhile, logins, webhooks and lease renewals wait for the write lock.
+// batch is how many customers or events a background task changes in one transaction. Each customer or event takes about ten
+// round trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
 // DeleteRowsBefore deletes up to 32 rows whose keys have the prefix and sort before prefix+first. It returns their keys. Packages

@@ -26,8 +26,8 @@ type VaultState struct {
 	Cursor              string `json:"cursor,omitzero"`   // the position in the gate's grant feed
 	AccreditationDigest string `json:"standing,omitzero"` // see Feeds.SetAccreditationDigest
 
-	// These two fields are set while the page after Cursor is partly applied. Applying identifies the page, and Applied counts
-	// its finished steps.
+	// Applying and Applied are set while the page after Cursor is only partly applied. Applying identifies that page, and Applied
+	// counts its finished steps.
 	Applying string `json:"applying,omitzero"`
 	Applied  int    `json:"applied,omitzero"`
 }
@@ -183,8 +183,8 @@ func (t *tx) receipt(ref GrantRef, r *grant.Receipt) {
 	}
 }
 
-// successorRevoked schedules an EndGrant job for each permission whose successor was revoked before the connector fetched it.
-// After a move from a dead vault, the successor may name an older grant than the current one as its predecessor.
+// successorRevoked schedules an EndGrant job for each permission whose successor grant was revoked before the connector fetched
+// it. After a move from a dead vault, the successor's predecessor may be older than the permission's current grant.
 func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
 		return
@@ -219,9 +219,9 @@ func (s Feeds) FollowEventStream(ctx context.Context, country registry.Country, 
 	})
 }
 
-// UnfollowEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which makes the
-// connector follow the stream again. The scan runs in that country's scan lane, so it schedules checks no faster than the
-// registry can serve them.
+// UnfollowEventStream deletes a cursor that a restored registry rejects. It then schedules a scan of all customers, and that scan
+// makes the connector follow the stream again. The scan shares a lane with the checks that it schedules, so it adds them no
+// faster than the registry can serve them.
 func (s Feeds) UnfollowEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))

@@ -88,7 +88,8 @@ func Run(ctx context.Context, config Config) (Result, error) {
 
 	var workers sync.WaitGroup
 	for _, ids := range byVault {
-		rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] }) // so that a few failing customers cannot stop every run
+		// Shuffle, so that a few failing customers at the front cannot make every run give up on the vault.
+		rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 		l := &lane{ids: ids}
 		for range min(WorkersPerVault, len(ids)) {
 			workers.Go(func() { r.work(ctx, l) })
@@ -118,7 +119,7 @@ func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 type lane struct {
 	ids     []registry.ID
 	next    atomic.Int64
-	outages atomic.Int64 // consecutive outages; at WorkersPerVault, this run gives up on the vault
+	outages atomic.Int64 // consecutive outages; when this reaches WorkersPerVault, the run gives up on the vault
 }
 
 var outages = []grant.Reason{vault.Unreachable, vault.Unavailable, vault.UpstreamFailed, vault.WrongGate}

@@ -18,7 +18,8 @@ import (
 )
 
 // Anyone can start a login and then have it invalidated (see burn), which writes a row. These rate limits (per second, and burst
-// size) apply to responses that no passport has signed. They cap such rows at about 16,000 per connector.
+// size) restrict the invalidations caused by wallet responses that no passport has signed. They keep the number of such rows
+// below about 16,000 per connector.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400
@@ -94,8 +95,8 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	// The lookup must see a key that was just added, as it does for a normal sign-in. If the registry is late in publishing a
-	// change, the previous keys are used.
+	// The lookup must see a key that was just added, like the lookup for a normal sign-in. If the registry is late in publishing
+	// a change, the previous keys are used.
 	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
 	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {

@@ -23,7 +23,7 @@ func TestInvalidWalletResponsesAreRejected(t *testing.T) {
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
 	s.alice.Update()
 
-	// edited returns a wallet response in which Alice approves the request after edit has altered it.
+	// edited returns a wallet response in which Alice approves the request, after the given function has altered that request.
 	edited := func(edit func(*grant.Request)) func(*grant.Request) string {
 		return func(r *grant.Request) string {
 			edit(r)
@@ -170,8 +170,8 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		}
 	}
 
-	// All addresses share a budget of 400 rows. The ten logins above are sent again, which uses up budget but adds no rows. That
-	// leaves 390 rows in total.
+	// All addresses share a rate limit of 400 responses. The ten logins above are sent again, and count against the limit a
+	// second time without adding rows. The total is therefore 400 - 10 = 390 rows.
 	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390)
 
 	// A genuine wallet response in the wrong browser still invalidates its login when the rate limits are exhausted.

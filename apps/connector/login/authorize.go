@@ -281,7 +281,7 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	return p.toWallet(w, r, keys, l, wallet, "")
 }
 
-// toWallet redirects the browser to the wallet with the signed request, and appends hint to the link.
+// toWallet redirects the browser to the wallet with the signed request, and appends the hint argument to the link.
 func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, wallet, hint string) error {
 	state, err := keys.encrypt(asState, l.ID)
 	if err != nil {

@@ -111,7 +111,7 @@ func TestWalletChooserRequiresHTTPSAndRemembersLastChoice(t *testing.T) {
 	s.expectResponse(b.authorize(), 200, "Mit Ihrem Datenpass anmelden")
 	s.expectResponse(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your data passport")
 
-	// Outside a test country, localhost is refused too.
+	// Outside a test country, even a wallet on localhost is refused.
 	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.DefaultCountry)+":", ":fr:", 1))
 	s.restart()
 	s.expectResponse(b.chooseWallet(page, "http://localhost:8"), 400, `role="alert"`)

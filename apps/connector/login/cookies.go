@@ -12,8 +12,8 @@ const (
 	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the encrypted login
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked is present if the last login succeeded. Each login deletes it at the start. The next login therefore lets the
-	// holder choose a wallet again if this one is declined, or if the wallet is gone.
+	// cookieWorked is present if the last login succeeded. Each login deletes the cookie when it starts. If that login is then
+	// declined, or the wallet is gone, the cookie stays absent, and the next login lets the holder choose a wallet again.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour
@@ -67,8 +67,8 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. Of those, it deletes
-// the largest first, because the response header may not have room for every deletion.
+// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. Among the cookies to
+// delete, it starts with the largest, because the response header may not have room for every deletion.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, encrypted string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })

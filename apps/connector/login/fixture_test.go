@@ -188,7 +188,7 @@ func (s *fixture) browser() *browser {
 	}
 }
 
-// send posts form to address, or sends a GET request if form is nil.
+// send posts the form to the address, or sends a GET request if the form is nil.
 func (b *browser) send(address string, form url.Values) reply {
 	r := rogue.Must(http.NewRequest("GET", address, strings.NewReader(form.Encode())))
 	r.Header = b.header.Clone()
@@ -210,7 +210,8 @@ func (b *browser) clone() *browser {
 	return twin
 }
 
-// with applies the changes, a list of alternating names and values, to a set of parameters. An empty value removes the parameter.
+// The "with" helper applies a list of changes to a set of parameters. The list alternates between names and values. An empty
+// value removes the parameter.
 func with(values url.Values, changes []string) url.Values {
 	for i := 0; i < len(changes); i += 2 {
 		values.Set(changes[i], changes[i+1])
@@ -221,7 +222,7 @@ func with(values url.Values, changes []string) url.Values {
 	return values
 }
 
-// authorize sends a valid authorization request for the shop. changes holds name-value pairs that override its parameters.
+// authorize sends a valid authorization request for the shop. The arguments are name-value pairs that override its parameters.
 func (b *browser) authorize(changes ...string) reply {
 	return b.send(issuer+"/authorize?"+with(url.Values{
 		"client_id":             {"shop"},
@@ -318,7 +319,7 @@ func (s *fixture) expectErrorRedirect(r reply, kind, text string) {
 	}
 }
 
-// expectResponse checks that r has the given status, has a body that contains text, and is not a redirect.
+// expectResponse checks that r has the given status, that its body contains the given text, and that it is not a redirect.
 func (s *fixture) expectResponse(r reply, status int, text string) {
 	s.Helper()
 	if r.StatusCode != status || !strings.Contains(r.body, text) || r.Header.Get("Location") != "" {
@@ -326,7 +327,7 @@ func (s *fixture) expectResponse(r reply, status int, text string) {
 	}
 }
 
-// redeem sends the shop's token request. changes holds name-value pairs that override its parameters.
+// redeem sends the shop's token request. The arguments after the code are name-value pairs that override its parameters.
 func (s *fixture) redeem(code string, changes ...string) reply {
 	return s.browser().send(issuer+"/token", with(url.Values{
 		"grant_type":    {"authorization_code"},

@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications cache it in
-	// time. It stays published for one period after its use ends. Periods are numbered from the Unix epoch, so connectors agree
-	// on the key without a leader.
+	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications have cached it
+	// before its first use. It stays published for one period after its use ends. Periods are numbered from the Unix epoch, so
+	// connectors agree on the key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
 	rereadKeys = time.Second // how long keys are cached, since another connector may replace them
@@ -199,7 +199,7 @@ func (s *keySet) public() (set jose.JSONWebKeySet) {
 	return set
 }
 
-// sign signs claims with the current key, as a JWT whose typ header is typ.
+// sign signs the claims with the current key, and returns a JWT with the given "typ" header.
 func (s *keySet) sign(typ jose.ContentType, claims any) (string, error) {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.RS256, Key: s.keys[0].jwk}, new(jose.SignerOptions).WithType(typ))
 	if err != nil {

@@ -88,8 +88,8 @@ type choice struct {
 }
 
 // inBackground reports whether a browser is loading the URL as a subresource or a prefetch. It returns false for clients other
-// than browsers, which send no Sec-Fetch-Dest. For an iframe it returns false only with prompt=none, because such a request
-// always fails without starting a login.
+// than browsers, which send no Sec-Fetch-Dest. An iframe counts as background unless its request has prompt=none. Such a request
+// is harmless, because it always fails without starting a login.
 func inBackground(r *http.Request) bool {
 	mode := r.Header.Get("Sec-Fetch-Mode")
 	switch dest := r.Header.Get("Sec-Fetch-Dest"); {

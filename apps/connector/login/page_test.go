@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// cancel presses Cancel on the chooser page. extra holds additional form fields as name-value pairs.
+// cancel presses Cancel on the chooser page. Any extra arguments are additional form fields, as name-value pairs.
 func (b *browser) cancel(page reply, extra ...string) reply {
 	id := loginField.FindStringSubmatch(page.body)[1]
 	return b.send(issuer+"/wallet", with(url.Values{"login": {id}, "cancel": {"1"}}, extra))

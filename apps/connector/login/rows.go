@@ -57,8 +57,8 @@ func outcomeIn(r storage.Reader, id string) (outcome, error) {
 	return outcome(value), err
 }
 
-// change replaces a login's outcome with next(outcome), and returns the previous one. When it adds a row, it also
-// removes a few expired ones.
+// change replaces a login's outcome with next(outcome), and returns the previous outcome. When it adds a row, it also removes a
+// few expired rows.
 func (o outcomes) change(ctx context.Context, id string, next func(outcome) outcome) (was outcome, _ error) {
 	err := o.rows.Update(ctx, func(tx storage.Tx) (err error) {
 		if err := tx.Lock(rowOutcomes); err != nil {

@@ -230,8 +230,8 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	return s.p.claims(ctx, &access)
 }
 
-// refusal replaces an outage error with a generic error. Otherwise zitadel/oidc would log the original message and send it to the
-// client.
+// refusal replaces an outage error with a generic error, so that zitadel/oidc neither logs the original message nor sends it to
+// the client.
 func (s server) refusal(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*oidc.Error](err); ok || err == nil {
 		return err

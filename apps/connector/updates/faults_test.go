@@ -91,8 +91,8 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 		asked := int(requests.Load())
 		lookups := s.LookupCount(stranger)
 
-		// Fetches that find nothing are limited to a burst of 10 and then 2 a second; the test allows 2 extra requests. One
-		// sender can cause a burst of 10 registry lookups, and then 1 a second.
+		// Fetches that find nothing are limited to a burst of 10, and then 2 a second. The test allows 2 extra fetches. Registry
+		// lookups caused by one sender are limited to a burst of 10, and then 1 a second.
 		if asked > 12+2*seconds || lookups > 10+seconds {
 			t.Errorf("in %d s the vault got %d requests, and the registry %d, want at most %d and %d", seconds, asked, lookups, 12+2*seconds, 10+seconds)
 		}
@@ -197,7 +197,8 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 	})
 }
 
-// After a gate is restored, its grant feed rewinds. Without rewind=short, a new revocation would queue behind all old receipts.
+// After a gate is restored, its grant feed rewinds. The connector must send the parameter rewind=short, or a new revocation would
+// queue behind all the old receipts.
 func TestGrantFeedRequestIncludesRewindParameter(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)

@@ -141,8 +141,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		if _, ok := followed[home]; ok {
 			return nil
 		}
-		// Another job may add the event stream first, with a cursor that is later than this proof. Loop and fetch the record
-		// again, so that no change in between is missed.
+		// Another job may have started following the event stream first, from a cursor that is later than this proof. Loop and
+		// fetch the record again, so that no change between the proof and that cursor is missed.
 		if err := c.Store.Feeds().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}

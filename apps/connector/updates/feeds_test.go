@@ -49,7 +49,7 @@ func TestFinalDeactivationSetsDeletionDeadline(t *testing.T) {
 		}
 		s.awaitJobs()
 
-		// Run the job with the active record, as after a recovery.
+		// Simulate a recovery, by applying the passport's record from before the deactivation.
 		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
 		rogue.Must(0, s.store.Jobs().ApplyPassportStatus(s.Context(), job, customers.PassportStatus{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
 		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {

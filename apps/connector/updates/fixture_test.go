@@ -130,7 +130,7 @@ var coffee = grant.Listing{
 
 func (s *fixture) start() { s.connector = s.startOn(s.rows) }
 
-// startOn starts a connector that uses rows as its database.
+// startOn starts a connector on the given database.
 func (s *fixture) startOn(rows storage.Rows) *connector {
 	r := s.Resolver()
 	log := slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))

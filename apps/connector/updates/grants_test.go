@@ -216,13 +216,13 @@ func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
 
 		s.drain(s.vault)
 
-		// The holder who changed the terms gets no event at all.
+		// No event is raised for the holder who changed the terms.
 		s.expectEvents(alteredTerms)
 	})
 }
 
-// The "expiring" event is raised some days before a grant ends, but only in the second half of its lifetime. The holder "h" has a
-// grant for 90 days, and the holder "short" has one for 2 days. The clock advances to about day 1, 84, 91 and 151.
+// The "expiring" event is raised some days before a grant ends, but only in the second half of the grant's lifetime. The holder
+// "h" has a grant for 90 days, and the holder "short" has one for 2 days. The clock advances to about day 1, 84, 91 and 151.
 func TestExpiringGrantRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -18,12 +18,12 @@ const (
 	laneWidth = 8 // concurrent jobs per vault or registry
 	jobTime   = time.Minute
 
-	// routinePerSecond is the combined rate limit of all routine jobs, regardless of the number of vaults. It is a tenth
+	// routinePerSecond is the combined rate limit of all scan and recheck jobs, regardless of the number of vaults. It is a tenth
 	// of the default per-address limit of a registry or a gate.
 	routinePerSecond = 100
 
-	// busyPause is how long routine jobs pause after the hardware security module has rejected a job because it was busy. The
-	// pause leaves the module free for sign-ins and reads.
+	// busyPause is how long scans and rechecks pause after a busy hardware security module has rejected a job. The pause leaves
+	// the module free for sign-ins and reads.
 	busyPause = 10 * time.Second
 
 	// A failed job backs off for 1, 2, 4… seconds, up to an hour. With these attempt limits, a job is dropped after about a month
@@ -37,7 +37,7 @@ type runner struct {
 	offers *offers
 	counts *counts
 	all    sync.WaitGroup
-	turns  <-chan time.Time // rate limiter: each routine job consumes one tick
+	turns  <-chan time.Time // rate limiter: each scan or recheck job consumes one tick
 	busyAt atomic.Int64     // when the hardware security module last rejected a job, in Unix milliseconds
 
 	mu      sync.Mutex
@@ -128,7 +128,7 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	return queue.Retry(ctx, j, min(wait, time.Hour))
 }
 
-// awaitTurn waits until a routine job may run. It reports false if ctx ends first.
+// awaitTurn waits until a scan or recheck job may run. It reports false if ctx ends first.
 func (r *runner) awaitTurn(ctx context.Context) bool {
 	for {
 		select {

@@ -105,7 +105,7 @@ func TestEndOfSuccessorGrantWhenOldVaultIsGone(t *testing.T) {
 	}
 }
 
-// The runner drops a job that keeps failing, but that must not lose a revocation.
+// The runner drops a job that keeps failing, but dropping the job must not lose a revocation.
 func TestLongOutageDoesNotPostponeDeletionDeadline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -25,7 +25,7 @@ import (
 
 // These tests count the row writes and requests made by routine jobs, which scan all customers. They use a virtual clock.
 
-// onToken makes a vault call hook before it handles each token request for a grant.
+// onToken makes a vault call the hook function before the vault handles each token request for a grant.
 func onToken(v *gatetest.Vault, hook func(*http.Request, grant.Name)) {
 	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -99,8 +99,8 @@ func newCountedFixture(t *testing.T) (*fixture, *writeCounter) {
 	return s, counter
 }
 
-// restartAfter stops the connector, advances the clock by d, and restarts the connector on the given rows. Without a restart, the
-// connector would keep using the gates' old clock offsets.
+// restartAfter stops the connector, advances the clock by d, and restarts the connector on the given rows. The restart makes the
+// connector forget the gates' old clock offsets.
 func (s *fixture) restartAfter(d time.Duration, rows storage.Rows) {
 	s.stop()
 	s.AdvanceClock(d)

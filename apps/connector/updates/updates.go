@@ -140,8 +140,8 @@ func (n *Updater) VaultFailureCauses() string {
 	return strings.Join(slices.Compact(causes), "; ")
 }
 
-// why returns a log attribute for an error. If the error has a reason, it includes only the reason, because the
-// message may name a passport or a file.
+// The "why" helper returns a log attribute for an error. If the error has a reason, the attribute holds only the reason, because
+// the message may name a passport or a file.
 func why(err error) slog.Attr {
 	if reason := grant.ReasonOf(err); reason != "" {
 		return slog.String("reason", string(reason))

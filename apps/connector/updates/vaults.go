@@ -88,7 +88,7 @@ func (v *vaults) storeAccreditation(ctx context.Context, provider registry.ID) {
 	}
 }
 
-// read fetches a provider's grant feed immediately, and then on each signal from wanted.
+// read fetches a provider's grant feed immediately, and then on each signal from the "wanted" channel.
 func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan struct{}) {
 	for failed := 0; ctx.Err() == nil; {
 		if wait := v.empty.Take(provider, 1, time.Now()); wait > 0 {

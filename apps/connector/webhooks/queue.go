@@ -14,7 +14,7 @@ import (
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
 	workers    = 32 // first attempts and retries each have this many
-	minRetries = 4  // retry concurrency doubles after a success, and halves after a failure, down to this
+	minRetries = 4  // floor of the retry concurrency, which doubles on success and halves on failure
 
 	maxWait    = 5 * time.Minute        // the backoff between an event's retries grows from one second up to this
 	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded
@@ -231,8 +231,8 @@ func (q *queue) settle(l *customerBacklog, taken bool, wait time.Duration) {
 	}
 }
 
-// backlog returns the number of pending events and the oldest one. It also reports whether any event has kept failing for at
-// least failingAfter.
+// backlog returns the number of pending events, and the oldest pending event. It also reports whether any event has kept failing
+// for at least failingAfter.
 func (q *queue) backlog() (n int, oldest customers.PendingEvent, failing bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -257,8 +257,8 @@ func TestRevocationIsDeliveredWithPriority(t *testing.T) {
 	}
 }
 
-// Each case maps a Retry-After header to the expected wait. An invalid header leaves the first backoff of one second. The
-// clock of synctest starts at midnight on 1 January 2000.
+// Each case maps a Retry-After header to the expected wait. After an invalid header, the sender uses its default first backoff of
+// one second. The clock of synctest starts at midnight on 1 January 2000.
 func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 	for header, want := range map[string]time.Duration{
 		"600":                           10 * time.Minute,
