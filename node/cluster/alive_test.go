@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// mustBlockLiveness checks that CheckAlive blocks while one of n's loops is stuck. It then runs the callback to unblock the loop,
-// and checks that CheckAlive succeeds.
+// mustBlockLiveness checks that CheckAlive blocks while one of n's loops is stuck. It then calls free() to unblock the loop, and
+// checks that CheckAlive succeeds.
 func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)

@@ -57,8 +57,8 @@ func (r renaming) renamed(t *testing.T, n *node) bool {
 	return v.Head == r.update.Name
 }
 
-// Approvals are submitted to the leader and to a follower, among other writes. An approval is one Raft entry, so its entries in
-// the registry's log are consecutive.
+// Approvals are submitted to the leader and to a follower, among other writes. An approval is one Raft entry, so its update and
+// its status statement are consecutive in the registry's log.
 func TestApprovalIsNotInterleavedWithConcurrentWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -53,8 +53,8 @@ func (f *backedUpFleet) setListError(err error) {
 	f.listErr = err
 }
 
-// backUp adds a change file for the named node. The file extends "ahead" entries past the node's applied index, as a file from a
-// test restore may.
+// backUp adds a change file for the named node. The file ends at the node's applied index plus the argument "ahead". A file from
+// a test restore can be ahead of the node in this way.
 func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
 	time.Sleep(2 * time.Second) // file names have a resolution of one second
@@ -187,8 +187,8 @@ func TestRollbackCheckCanBeOverriddenWithoutLeader(t *testing.T) {
 	})
 }
 
-// The leader has lost its majority, and has not noticed yet. It must not start demoting the voter that is on hold, or overruling
-// the hold would not restore the quorum.
+// The leader has lost its majority, and has not noticed yet. It must not start demoting the voter that is on hold. If it did,
+// lifting the hold would not restore the quorum.
 func TestRollbackCheckCanBeOverriddenAfterQuorumLoss(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)

@@ -47,8 +47,8 @@ func TestBackupBeforeFirstPolicyIsRefused(t *testing.T) {
 	})
 }
 
-// A partitioned or removed node refuses to make a backup, or marks it as stale if the caller allows that. An unmarked backup
-// would silently lack the writes that the other nodes have acknowledged since.
+// A partitioned or removed node refuses to make a backup. If the caller allows a stale backup, the node makes one and marks it as
+// stale. An unmarked backup would silently lack the writes that the other nodes have acknowledged since this node was cut off.
 func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 	t.Parallel()
 	for name, disconnect := range map[string]func(f *fleet, n3 *node){

@@ -27,7 +27,7 @@ func runInBubble(t *testing.T, name string, test func(t *testing.T)) {
 // bubble is like inBubble, but does not mark the test as parallel.
 func bubble(t *testing.T, test func(t *testing.T)) { bubbleWithin(t, 20*time.Minute, test) }
 
-// bubbleWithin is like the bubble function, with a given limit on the test's virtual time.
+// bubbleWithin is like bubble(), with a given limit on the test's virtual time.
 func bubbleWithin(t *testing.T, limit time.Duration, test func(t *testing.T)) {
 	defer func() {
 		// Raft never completes a future that was queued when it shut down, so a goroutine may be left blocked.
@@ -54,7 +54,7 @@ func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 	runInBubble(t, "unguarded", func(t *testing.T) { test(t, true) })
 }
 
-// gate blocks goroutines while it is shut. Unlike with a mutex, virtual time keeps advancing while they wait.
+// A gate blocks goroutines while it is shut. A mutex is not used, because waiting for one would stop virtual time.
 type gate struct{ opened atomic.Pointer[chan struct{}] }
 
 // shut makes g.pass block until the returned function is called or the test ends.

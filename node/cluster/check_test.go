@@ -42,7 +42,7 @@ func TestCompareStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write gets the index of the entry that only s has applied
+		f.createPassports(leader.cfg.Name, 3) // the first write reuses the index of the foreign entry on s
 		s.start()
 		f.waitSettled()
 		report := f.checkUntilAllAnswer(false)
@@ -90,7 +90,7 @@ func (s *server) applyForeignEntry(leader *node) {
 	}
 }
 
-// CompareStates must wait for the next leader right after a leadership transfer, instead of failing while there is none.
+// Right after a leadership transfer, there may be no leader. CompareStates must then wait for the next one, instead of failing.
 func TestCompareStatesWaitsForNextLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

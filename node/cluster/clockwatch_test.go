@@ -96,8 +96,7 @@ func TestSingleNodeRejectsWritesAfterClockJump(t *testing.T) {
 	}
 }
 
-// None of these may need an operator's confirmation: a leap second, small NTP steps, or a machine that is suspended for over a
-// month without any writes.
+// A leap second, small NTP steps, and a suspend of over a month without any writes must not need an operator's confirmation.
 func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -151,7 +150,8 @@ func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 		useClock := func(c *Config) { c.Clock = &machine }
 		n := start(t, t.TempDir(), useClock)
 
-		// restart stops the node, steps its wall clock by "ahead", and starts it again once the duration "later" has passed.
+		// restart stops the node, steps its wall clock, and starts it again. "ahead" is the size of the step, and "later" is the
+		// downtime.
 		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
 			if err := n.close(); err != nil {
@@ -418,7 +418,7 @@ func TestWritesContinueAfterRollingVMPauses(t *testing.T) {
 func TestRegistryTimeFollowsClockUnderHeavyLoad(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {
-			c.OpenLog = func(path string) (raftlog.File, error) { // its appends take no time
+			c.OpenLog = func(path string) (raftlog.File, error) { // appends to this log take no virtual time
 				f, err := openQuickLog(path)
 				return f.(quickFile).File, err
 			}

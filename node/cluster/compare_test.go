@@ -32,7 +32,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		})
 
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write gets the index of the entry that only s has applied
+		f.createPassports(leader.cfg.Name, 3) // the first write reuses the index of the foreign entry on s
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
@@ -276,8 +276,8 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), noAutoFlush)
-		// Make sure that a seal is due soon after the damage. A write right after a seal makes the next seal due in one second.
-		// If everything were sealed, the test would wait a minute for the next seal.
+		// A write right after a seal makes the next seal due in one second instead of a minute. Wait for a seal here, so that the
+		// write in readDamage makes another seal due soon after the damage.
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool {

@@ -122,8 +122,8 @@ func TestLinearizableReadsShareOneLeadershipCheck(t *testing.T) {
 // A slow voter's reply to a confirm call is still in transit when another leader is elected, and a client starts a read on the
 // old leader. The reply arrives during this read. It predates the election, so it must not confirm the read.
 //
-// startDeposedLeaderWith calls its second function just before the election. p is a passport whose latest update n1 lacks. With
-// the guard off, the test expects the stale read.
+// startDeposedLeaderWith calls its second callback just before the election. p is a passport whose latest update has not reached
+// n1. With the guard off, the test expects the stale read.
 func TestReadIgnoresOutdatedLeadershipConfirmation(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		nets, change := watchNets("n3")
@@ -136,7 +136,7 @@ func TestReadIgnoresOutdatedLeadershipConfirmation(t *testing.T) {
 		}, func(f *fleet, n1 *node) {
 			f.net.cutOneWay("n3", "n1")
 			before := nets["n3"].answeredCalls()
-			if err := n1.ReadIndex(timeoutContext(t)); err != nil { // n2 confirms it
+			if err := n1.ReadIndex(timeoutContext(t)); err != nil { // n2 confirms n1's leadership
 				t.Fatal(err)
 			}
 			testkit.Eventually(t, "n3 has answered", func() bool { return nets["n3"].answeredCalls() > before })

@@ -78,7 +78,7 @@ func TestUnreachableAuditorDelaysOnlyOneCheckpoint(t *testing.T) {
 				mustPublishWithin(usual)
 
 				f.server(f.leader().cfg.Name).halt()
-				mustPublishWithin(2 * usual) // a new leader first gives all witnesses a second to object
+				mustPublishWithin(2 * usual) // a new leader waits a second for objections from other witnesses
 				mustPublishWithin(usual)
 				if f.leader().Status().UnwitnessedCheckpoints == 0 {
 					t.Error("checkpoints without the zone's quorum are not counted")

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// witnessGroup is a set of real witnesses. Each runs behind an in-memory server whose handler a test can replace.
+// witnessGroup is a set of real witnesses. Each runs behind an in-memory server, and a test can replace that server's handler.
 type witnessGroup struct {
 	keyModule
 	trust    *proof.Trust

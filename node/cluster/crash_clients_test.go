@@ -23,7 +23,7 @@ const (
 	clientCount    = 5
 	openSubjects   = 4  // passports in use at a time
 	subjectEvents  = 60 // a passport is retired after this many events, to keep its check cheap
-	subjectUnknown = 8  // or after this many unknown outcomes, each of which may double the cost
+	subjectUnknown = 8  // or after this many unknown outcomes; each may double the check's cost
 	clientTimeout  = 400 * time.Millisecond
 	clientPause    = 40 * time.Millisecond // the longest pause between a client's requests
 )

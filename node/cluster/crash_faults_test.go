@@ -99,8 +99,8 @@ func (sim *simulation) onRPC(from, to, rpc string) error {
 		case 0:
 			sim.cutIncoming(from)
 		case 1:
-			// Block only the Raft messages to the old leader, so that it does not learn of its successor. While its lease lasts,
-			// two nodes consider themselves the leader, and clients write through one of them.
+			// Block only the Raft messages to the old leader, so that it does not learn of its successor. While the old leader's
+			// lease lasts, two nodes consider themselves the leader, and clients write through one of them.
 			sim.net.holdRaft("*", from)
 			sim.counts.cuts.Add(1)
 		}
@@ -147,7 +147,7 @@ func (sim *simulation) crash(srv *server) {
 	}
 }
 
-// loseLastAppends deletes a stopped node's most recent Raft entries, which the kernel would not have written back without fsync.
+// loseLastAppends deletes a stopped node's most recent Raft entries, as a power failure would if the log skipped fsync.
 func (sim *simulation) loseLastAppends(srv *server) {
 	log, err := openQuickLog(filepath.Join(srv.dir, "raft", raftlog.FileName))
 	if err != nil {

@@ -192,7 +192,7 @@ func TestTermIsSavedOnceDiskHasSpace(t *testing.T) {
 			t.Fatalf("Set on a full disk: got %v, want an error and a log that reports Full", err)
 		}
 
-		// The store that Raft uses waits instead, and succeeds once there is space.
+		// The stable store that Raft uses waits instead of failing, and succeeds once there is space.
 		quit := make(chan struct{})
 		stable := log.StableStore(quit)
 		saved := make(chan error, 1)
@@ -209,7 +209,8 @@ func TestTermIsSavedOnceDiskHasSpace(t *testing.T) {
 			t.Error(err)
 		}
 
-		// At shutdown, a waiting Set must not return an error to Raft. It ends its goroutine instead.
+		// At shutdown, a waiting Set must not return an error, which would make Raft panic. Set ends the calling goroutine
+		// instead.
 		fillDisk(t, disk, 0)
 		go func() {
 			defer close(ended)

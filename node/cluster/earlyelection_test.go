@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// failover is a cluster that is about to lose its leader. The seed determines the network latency, which node leads, and when it
-// fails. Raft's own timers differ from run to run.
+// failover is a cluster that is about to lose its leader. The seed determines the network latency, which node leads, and when
+// that leader fails. Raft's own timers differ from run to run.
 type failover struct {
 	*fleet
 	random  *rand.Rand
@@ -132,8 +132,8 @@ func (f *failover) lastContacts() map[string]time.Time {
 	return contacts
 }
 
-// When the leader's process dies, a single election right after its lease expires yields a successor, whichever follower has the
-// longer Raft log.
+// When the leader's process dies, the followers elect a successor in a single election, right after the leader's lease expires.
+// It must not matter which follower has the longer Raft log.
 func TestCrashedLeaderIsReplacedWhenLeaseExpires(t *testing.T) {
 	forSeeds(t, 32, 3, nil, func(t *testing.T, f *failover) {
 		switch f.random.IntN(3) {
@@ -188,8 +188,7 @@ func TestPartitionedLeaderDoesNotTriggerEarlyElection(t *testing.T) {
 	})
 }
 
-// If only one follower finds its connections to the leader refused, the other follower denies the pre-vote, and the term does not
-// change.
+// Only one follower's connections to the leader are refused. The other follower denies its pre-vote, so the term does not change.
 func TestEarlyElectionNeedsMajority(t *testing.T) {
 	forSeeds(t, 4, 3, nil, func(t *testing.T, f *failover) {
 		f.net.change(f.others[0], f.old.cfg.Name, func(l *link) { l.rejects = true })
@@ -232,8 +231,8 @@ func TestFirewalledLeaderCausesAtMostOneLeaderChange(t *testing.T) {
 	})
 }
 
-// An early election may depose a leader without its knowledge. That leader must not serve stale reads. n1 has a long lease, to
-// simulate a leader that notices its lease's expiry late.
+// An early election may depose a leader before that leader notices. It must not serve stale reads meanwhile. n1 has a long lease,
+// to simulate a leader that notices its lease's expiry late.
 func TestEarlyElectionDoesNotCauseStaleReads(t *testing.T) {
 	longLease := func(name string, c *Config) {
 		if name == "n1" {

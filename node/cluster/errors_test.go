@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// The error for a failed write of the state names its cause. "The disk is full" would mislead the operator of a node
-// that has run out of file descriptors.
+// If writing the state fails, the error names the cause. "The disk is full" would mislead the operator of a node that has run out
+// of file descriptors.
 func TestDiskErrorIncludesItsCause(t *testing.T) {
 	t.Parallel()
 	for errno, want := range map[syscall.Errno]cause.Cause{

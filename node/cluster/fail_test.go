@@ -40,7 +40,7 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 			t.Error("Ready on the stopped node: got nil, want an error")
 		}
 
-		// Raft continues. The entries after the one that failed must not be applied.
+		// Raft keeps delivering entries, but those after the failed entry must not be applied.
 		responses := n.machine.ApplyBatch([]*raft.Log{{Index: index + 2, Type: raft.LogCommand}})
 		if _, failed := responses[0].(error); !failed || n.AppliedIndex() != index {
 			t.Errorf("entry after the failed one: got %v at applied index %d, want an error at %d", responses[0], n.AppliedIndex(), index)

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// server simulates one machine: its disks, and the node that currently runs on them. Like package node, it opens a new node after
-// the state has been replaced.
+// server simulates one machine: its disks, and the node that currently runs on them. As the production code in node/ does, it
+// opens a new node after the state has been replaced.
 type server struct {
 	f       *fleet
 	name    string
@@ -54,7 +54,7 @@ func (s *server) start() {
 	go s.supervise(ctx, s.stopped, s.dir, s.fs)
 }
 
-// supervise runs a node and, like package node, reopens it whenever it exits because its state was replaced.
+// supervise runs a node, and reopens it whenever it exits because its state was replaced. The production code does the same.
 func (s *server) supervise(ctx context.Context, stopped chan struct{}, dir string, fs vfs.FS) {
 	defer close(stopped)
 	for {

@@ -105,8 +105,7 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
-		// The node under test is the member "a". With the record notReached, its Raft log ends before the recovery entry. With
-		// the record "reached", its Raft log includes that entry.
+		// The node under test is the member "a". The two records differ in whether its Raft log has reached the recovery entry.
 		notReached := &startup.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &startup.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 

@@ -139,8 +139,8 @@ func TestRecoverIsAllowedOnlyWhenQuorumIsLost(t *testing.T) {
 // A leader with a different history tries to overwrite entries that a node has already applied. The state cannot undo them, so
 // the node must stop instead of serving data that no other node has.
 //
-// With guardOff, the test disables the check in the Raft log, and expects n1 to keep running with its diverged data. In both
-// runs, n1 accepts the former members' messages, so that they reach its Raft log.
+// With guardOff, the test disables the Raft log's check against such overwrites, and expects n1 to keep running with its diverged
+// data. In both runs, n1 accepts the former members' messages, so that they reach its Raft log.
 func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		disabledGuards := []func(*wiring){acceptFormerMembers}
@@ -340,7 +340,7 @@ func TestFormerMemberCannotRejoinWithOldData(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 
-		// HasRun says that the probed node has data. n2 is a former member, and n4 is not.
+		// The hello's HasRun field says whether the probed node has data. n2 is a former member, and n4 is not.
 		for _, hasRun := range []bool{true, false} {
 			m := *n.changer.Prober
 			m.Links = fakeProbeLinks{hello: startup.HelloReply{HasRun: hasRun}}

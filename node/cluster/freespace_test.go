@@ -94,7 +94,7 @@ func TestWritePrioritiesWhenDiskIsLow(t *testing.T) {
 			_, newcomer := newPassport()
 
 			setFree(199)                // aligns the test with the disk measurements, one a second
-			time.Sleep(time.Second / 2) // virtual time: the recovery window is a second too
+			time.Sleep(time.Second / 2) // so that the 1 s recovery window outlasts the next measurement
 			holder, recovery := f.stolenPassport()
 
 			// Below the reserve, a create operation is refused, but a recovery and a status statement are still accepted.

@@ -12,8 +12,8 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// A leader is writing an entry when it hears from a leader of the next term. If the old leader adopted that term at once, it
-// would continue as if it had been elected in that term. So it finishes the write first, and then becomes a follower.
+// A leader is writing an entry when it hears from a leader of the next term. The old leader must finish the write before it
+// becomes a follower. If it adopted the new term at once, it would continue as if it had been elected in that term.
 func TestLeaderFinishesAppendBeforeAdoptingNewerTerm(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {

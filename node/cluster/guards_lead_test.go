@@ -13,7 +13,7 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// applyIf returns the function "change" if "on" is true, and a no-op otherwise.
+// applyIf returns the given hook if the first argument is true, and a no-op otherwise.
 func applyIf(on bool, change func(*Config)) func(*Config) {
 	if on {
 		return change
@@ -230,7 +230,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 		// Transfer leadership to n1. With the guard on, n1 hands it over again because of its clock.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
-				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // or n1 refuses
+				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // n1 requires this poll
 				_ = leader.handover.TransferTo("n1")
 			}
 			time.Sleep(time.Second)

@@ -48,7 +48,7 @@ func TestNodeRecoversIfDiskFillsWhileOverwritingLog(t *testing.T) {
 			}
 		}
 
-		n1.disk.deleted.Store(&fillDiskBriefly) // is called when n1 deletes entries
+		n1.disk.deleted.Store(&fillDiskBriefly) // the callback runs when n1 deletes entries
 		network.reconnect("n1", "*")
 		p, op := newPassport()
 		f.write("n2", op)

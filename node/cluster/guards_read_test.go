@@ -50,7 +50,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	p, op := newPassport()
 	f.write("n1", op)
 	f.waitSettled()
-	n1.pauseFollow(t) // the loop's term queries would consume the responses that a test holds back
+	n1.pauseFollow(t) // the freshness loop would consume the responses that a test holds back
 	if err := n1.ReadIndex(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -101,8 +101,8 @@ func mustNotReadStale(t *testing.T, n1 *node, p *passport, guardOff bool, read f
 	}
 }
 
-// A leader must have a majority confirm its leadership before a linearizable read. Otherwise a deposed one would miss
-// the update of p.
+// A leader must have a majority confirm its leadership before a linearizable read. Otherwise a read on a deposed leader would
+// miss the update of p.
 func TestDeposedLeaderServesNoLinearizableRead(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		_, n1, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})

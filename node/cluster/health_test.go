@@ -46,7 +46,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 			}
 		}
 
-		// A node stays impaired for a while after its fault has cleared.
+		// A node keeps the health grade wire.Impaired for a while after its fault has cleared.
 		f.heal()
 		time.Sleep(2 * health.ProbeInterval)
 		if grade := n2.follower.ownReport().Health; grade != wire.Impaired {

@@ -43,7 +43,7 @@ func onRealDisk(c *Config) { c.OpenLog, c.Disk = nil, health.LocalDisk{} }
 // logDisk injects disk faults into a Raft log.
 type logDisk struct {
 	hangs   gate                   // while this gate is shut, appends block just before they return
-	ending  atomic.Int64           // number of appends blocked at the gate "hangs"
+	ending  atomic.Int64           // number of appends that are blocked at d.hangs
 	full    atomic.Bool            // makes appends fail with ENOSPC
 	deleted atomic.Pointer[func()] // called after entries were deleted; may be nil
 	sparse  atomic.Bool            // makes the next FreeBytes call report 1 GiB

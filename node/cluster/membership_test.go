@@ -31,7 +31,7 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 		all := f.createPassports("n1", 20)
 		follower := f.server(f.followers(leader)[0]).node()
 
-		// Join r1 as a replica (true) and n4 as a voter. Repeating a join is harmless.
+		// Join r1 as a replica (f.add's second argument) and n4 as a voter. Repeating a join is harmless.
 		for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
 			s.start()
 			follower.mustJoin(t, peerrpc.Peer{Name: s.name, Address: s.address}, s.replica)
@@ -259,7 +259,7 @@ func TestAutoRemovalKeepsAtLeastThreeVoters(t *testing.T) {
 			t.Error("a dead replica was removed")
 		}
 
-		// Both nodes that stayed members catch up when they return.
+		// The dead voter and the dead replica that were not removed catch up when they return.
 		f.server(second).start()
 		r.start()
 		p, op := newPassport()
@@ -352,7 +352,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 	})
 }
 
-// The cluster version is raised only when every member is known to support it. Any other member would stop at the
+// The cluster version is raised only when every member is known to support it. A member without that support would stop at the
 // first command of the new version.
 func TestRaisingClusterVersionRequiresAllMembersToSupportIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 // disable guards that rely on those messages.
 type faultyNet struct {
 	peerrpc.Network
-	// The "call" function replaces Links.Call. Its argument "own" is the node's own RPC handler.
+	// If set, this hook replaces Links.Call. Its argument "own" is the node's own RPC handler.
 	call func(ctx context.Context, links peerrpc.Links, own peerrpc.Handler, name, method string, request []byte) ([]byte, error)
 	// The "request" function rewrites incoming requests. It may be nil.
 	request func(method string, request []byte) []byte

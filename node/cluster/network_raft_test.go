@@ -44,7 +44,7 @@ func (l *memListener) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 
-// guardedConn is an accepted connection that returns EOF once its sender is no longer allowed, as in package node.
+// guardedConn is an accepted connection that returns EOF once its sender is no longer allowed to connect, as in production.
 type guardedConn struct {
 	*memConn
 	accepts func(from string) bool

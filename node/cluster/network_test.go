@@ -55,7 +55,7 @@ type memNet struct {
 	// with mu held.
 	hidesRefusal func(from string) bool
 
-	admits func(at, from string) bool // reports whether node "at" accepts calls and connections from node "from"
+	admits func(at, from string) bool // reports whether the first node accepts the second's calls and connections
 }
 
 // link holds the injected faults for one direction between two nodes.
@@ -160,7 +160,8 @@ func (n *memNet) reject(name string) {
 	n.breakPipes(name)
 }
 
-// admitted returns an error if node "at" rejects node "from". The caller must not hold mu, because n.admits may use the network.
+// admitted returns an error if the node named first rejects the node named second. The caller must not hold mu, because n.admits
+// may use the network.
 func (n *memNet) admitted(at, from string) error {
 	n.mu.Lock()
 	admits := n.admits
@@ -257,7 +258,7 @@ type memLinks struct {
 	down      chan struct{} // closed when the node is off the network
 	answering sync.WaitGroup
 
-	acceptsRaft func(from string) bool // nil if a test's wrapper hides GuardRaft
+	acceptsRaft func(from string) bool // nil if a test wraps these Links in a type without GuardRaft
 }
 
 // GuardRaft implements peerrpc.RaftConnFilter.

@@ -99,7 +99,7 @@ func TestRolledBackNodeDoesNotForkLog(t *testing.T) {
 			n.growLogPast(t, lostSize)
 			testkit.Eventually(t, "the objection is known", func() bool { return len(n.WitnessObjections()) == 1 })
 
-			// The objection stays even when the witness is no longer configured.
+			// The witness's objection stays in force even after that witness is removed from the settings.
 			n = n.restart(t, func(c *Config) {
 				ws.configure(c)
 				c.Witnesses = nil
@@ -324,7 +324,7 @@ func TestUnpublishedCheckpointIsNotMistakenForRollback(t *testing.T) {
 					return
 				}
 
-				// After an election the leader consults the witness before it signs.
+				// Pass the witness's other responses through, because a newly elected leader consults it before signing.
 				maps.Copy(w.Header(), answer.Header())
 				w.WriteHeader(answer.Code)
 				_, _ = answer.Body.WriteTo(w)

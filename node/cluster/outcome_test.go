@@ -11,7 +11,7 @@ import (
 )
 
 // If a node fails while a write is in flight, the error must still say that the outcome is unknown, because the write may have
-// been stored. Only the errors of later writes name the node's fault as their cause.
+// been stored. Only writes that are submitted after the failure report the node's fault as their cause.
 func TestWriteOutcomeIsUnknownIfNodeFails(t *testing.T) {
 	for name, tc := range map[string]struct {
 		strike  func(*testing.T, *node)

@@ -40,7 +40,7 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		n3 := f.server("n3").node()
 
 		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks that the errors of Ready,
-		// CheckBoundedRead and ReadIndex contain the text "want", and not the text "unwanted".
+		// CheckBoundedRead and ReadIndex contain its first argument, and not its second.
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)

@@ -125,9 +125,9 @@ func (p *proposer) awaitCommands() {
 	}
 }
 
-// keepPaceWithClock pauses if registry time, which is the time of the last applied entry, is ahead of the clock. Each entry's
-// time is at least a millisecond after that of the entry before. So more than a thousand entries a second would push registry
-// time ever further ahead. The pause is at most a millisecond for each of the entries that were just sent.
+// keepPaceWithClock pauses if registry time, which is the time of the last applied entry, is ahead of the clock. Each entry
+// advances registry time by at least a millisecond, so more than a thousand entries a second would push it ever further ahead.
+// The pause is at most a millisecond for each of the entries that were just sent.
 func (p *proposer) keepPaceWithClock(entries int) {
 	ahead := p.state.LastEntryTime() - p.clocks.Now()
 	if ahead > 0 {
@@ -195,7 +195,7 @@ func (p *proposer) send(proposals []proposal) int {
 	p.batches.Add(1)
 	p.commands.Add(uint64(len(included)))
 
-	// Do no work between the entries, so that Raft usually finds them all queued and appends them together.
+	// Submit the entries back to back, so that Raft usually finds them all queued and appends them together.
 	deadline := time.Now().Add(p.cfg.ProposeTimeout)
 	for _, e := range entries {
 		timeout := max(time.Until(deadline), time.Nanosecond) // 0 would mean no timeout

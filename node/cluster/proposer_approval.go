@@ -62,8 +62,8 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 
 	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
-		// The state has changed since the submitter validated the approval. A result with PinChanged makes the submitter validate
-		// the approval again. Before the submitter reports a rejection, it confirms this node's leadership.
+		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate it again. No
+		// rejection is returned here, because the submitter must confirm this node's leadership before it reports one.
 		return nil, outcome{result: state.Result{PinChanged: true}}
 	}
 
@@ -74,7 +74,7 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 	if err != nil {
 		return nil, outcome{err: err}
 	}
-	return entries[0], outcome{} // a batch below minSplitBatch is one entry
+	return entries[0], outcome{} // two commands are fewer than minSplitBatch, so there is only one entry
 }
 
 // approvalInFlight reports whether an approval is between its last validation and its outcome.

@@ -129,8 +129,8 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 	})
 }
 
-// bitFlipFSM simulates memory corruption by flipping a bit in the seed of each batch that contains an operation. The node's log
-// leaves then have different commitments from those of the other nodes.
+// bitFlipFSM simulates memory corruption by flipping a bit in the random seed of each batch that contains an operation. The log's
+// leaves depend on that seed, so this node's leaves then differ from those of the other nodes.
 type bitFlipFSM struct{ raft.BatchingFSM }
 
 func (m bitFlipFSM) ApplyBatch(logs []*raft.Log) []any {

@@ -43,7 +43,7 @@ func (c *Cluster) logMember(member raft.Server, logged string) string {
 	case err != nil && lasted < c.cfg.ReportWait:
 		return logged // the outage is too short to report
 	case err == nil && (logged != "" || c.isSilentNonvoter(member)):
-		err = c.probe(name) // a nil Outage may only mean that this node has stopped calling the member
+		err = c.probe(name) // no outage is on record, but this node may just have stopped calling the member
 	}
 	if c.life.Context().Err() != nil {
 		return logged

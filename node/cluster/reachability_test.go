@@ -80,8 +80,8 @@ func TestRemovalIsNotLoggedAsNetworkFault(t *testing.T) {
 	})
 }
 
-// The members' settings still list a removed founder, so they accept its connections and reject only its Raft messages. They log
-// this at INFO, and warn only if the messages continue.
+// A removed founder is still listed in the members' settings, so the members accept its connections and reject only its Raft
+// messages. They log the rejections at INFO, and warn only if the messages continue.
 func TestRepeatedRPCsFromRemovedFounderCauseWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -93,7 +93,7 @@ func (c watchedContext) Done() <-chan struct{} {
 }
 
 // Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old state
-// have finished. A blocked reader could therefore keep a follower offline for so long that the follower would need another
+// have finished. A blocked reader could therefore keep a follower offline until it is so far behind that it needs another
 // snapshot.
 func TestCloseUnblocksWaitIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -139,8 +139,8 @@ func TestLeaderWithStaleTermRejectsWritesAndLinearizableReads(t *testing.T) {
 	})
 }
 
-// The cluster must settle, and so serve bounded reads, with the longest allowed lease. With a longer lease, no node would ever
-// serve them.
+// The cluster must settle, which includes serving bounded reads, with the longest allowed lease. With a longer lease, no node
+// would ever serve bounded reads.
 func TestBoundedReadsSucceedWithMaxLeaseTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {

@@ -108,7 +108,8 @@ func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.ProposeTimeout)
 	defer cancel()
 
-	// A new leader's commit index is up to date only after it has committed an entry of its own term, which Leading guarantees.
+	// A new leader's commit index is up to date only after it has committed an entry of its own term. Until then, Leading returns
+	// nil.
 	term := r.leadership.Leading()
 	if term == nil {
 		return 0, r.leadership.Explain(peerrpc.ErrNoLeader)

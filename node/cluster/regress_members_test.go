@@ -81,7 +81,7 @@ func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 				t.Fatal("a member without data was admitted before its demotion was committed")
 			}
 			known := demoted
-			demoted = !leader.votes(wiped) // request admission once more after the demotion
+			demoted = !leader.votes(wiped) // the loop makes one more attempt after the demotion
 			return known
 		})
 
@@ -309,8 +309,8 @@ func (a waitingContext) Done() <-chan struct{} {
 	return a.Context.Done()
 }
 
-// Admit fails if the leader is deposed and re-elected while Admit waits for its lock. If Admit returned the earlier term, the
-// admitted node could follow the stale leaders of the terms in between.
+// Admit fails if the leader is deposed and re-elected while Admit waits for its lock. If Admit returned the term from before
+// that, the admitted node could follow a deposed leader of one of the terms in between.
 func TestAdmissionFailsIfTermChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -23,11 +23,11 @@ type stalledSender struct {
 	after   int64         // bytes to send before stalling
 	begun   atomic.Bool   // a sender has already stalled
 	reached chan struct{} // closed when the sender stalls
-	sender  string        // name of the stalled node, valid once the "reached" channel is closed
+	sender  string        // name of the stalled node; valid once the sender has stalled
 	giveUp  chan struct{} // closed to make the stalled send fail
 
-	// If the "ready" function is not nil, the snapshot is delayed until it returns true. The sender's AppendEntries requests to
-	// that receiver are dropped for the rest of the term.
+	// If this hook is set, the snapshot is delayed until the hook returns true. The sender's AppendEntries requests to that
+	// receiver are dropped for the rest of the term.
 	ready func(receiver string) bool
 }
 

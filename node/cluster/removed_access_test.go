@@ -122,7 +122,7 @@ func TestNodeAcceptsLeaderThatRejoinedDuringPartition(t *testing.T) {
 		})
 		all := f.createPassports("n3", 1)
 
-		f.net.holdRaft("n1", "n4") // the former leader would tell n4 of the join
+		f.net.holdRaft("n1", "n4") // so that n1, the former leader, cannot tell n4 of the join
 		f.net.setAdmits(f.admits)
 		f.mustHavePassports("n4", all...)
 	})

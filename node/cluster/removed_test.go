@@ -10,7 +10,7 @@ import (
 )
 
 // A removed node logs its removal once per start, and mentions the removal in its responses to requests. That holds even if the
-// node was down when it was removed. Both stop once the node has rejoined.
+// node was down when it was removed. Once the node has rejoined, it stops reporting the removal.
 func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 	t.Parallel()
 	for name, down := range map[string]bool{"while it runs": false, "while it is down": true} {

@@ -50,7 +50,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	var reply reportReply
 	err := f.others.Call(ctx, leader, peerrpc.MethodFollowerReport, f.ownReport(), &reply)
 
-	// Any reply, even an error, shows whether the leader still counts this node as a member.
+	// Any reply, even an error, shows whether the leader still regards this node as a member.
 	_, isUnreached := errors.AsType[*peerrpc.UnreachableError](err)
 	if answered := !isUnreached; answered {
 		f.self.SetRemovalReported(errors.Is(err, peerrpc.ErrCallerNotMember))
@@ -67,8 +67,8 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 		return
 	}
 
-	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. So its commit index is only certain to
-	// cover the writes that were acknowledged at least maxLeaderStaleness before the request was sent.
+	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it, and would lack any writes since then. So
+	// the node's freshness is dated maxLeaderStaleness before the request was sent.
 	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.AppliedIndex())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
 }
@@ -111,9 +111,8 @@ func (f *follower) ownReport() report.Report {
 	}
 }
 
-// leaderSettings lists the optional settings that this node has configured and that only a leader uses. A missing setting is not
-// a fault in itself. But the leader compares the list with its own, and does not promote a nonvoter that lacks one of the
-// leader's settings.
+// leaderSettings lists the optional, leader-only settings that this node has configured. A missing setting is not a fault in
+// itself. But the leader compares the list with its own, and does not promote a nonvoter that lacks one of the leader's settings.
 func (f *follower) leaderSettings() []string {
 	var names []string
 	if f.cfg.LogSigner != nil {
@@ -161,7 +160,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		Term: term.Term, Commit: f.raft.CommitIndex(), HighWaterMarks: f.updateHighWaterMarks(), Clock: leaderClock, KeepFrom: f.retention.LowestIndexNeededInCluster(),
 	}
 
-	// Without a recent confirmation, another leader may have committed more than this reply says.
+	// Reply only if a majority has recently confirmed this node's leadership. A newer leader may have committed further entries.
 	if age, known := f.freshness.staleness(); !known || age > f.maxLeaderStaleness() {
 		return reportReply{}, peerrpc.ErrNoLeader
 	}

@@ -256,7 +256,7 @@ func TestMemberRestoredIntoLiveClusterRefusesToStart(t *testing.T) {
 }
 
 // A restored registry starts only when all its nodes have been restored. A node that is restored a second time must exit, even if
-// the backup is the same, because the other nodes know it by its first restore.
+// the backup is the same, because the other nodes have recorded its first restore.
 func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -340,7 +340,7 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 }
 
 // n5 is restored with the others, but starts late. Meanwhile n1 loses its data and is readmitted, so n1 has no record of the
-// restore. n5 must still be allowed to start, as long as another node expects n5.
+// restore. n5 must still be allowed to start, because the other restored nodes still expect it.
 func TestRestoredNodeCanStartAfterOthersElectedLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

@@ -85,8 +85,8 @@ func TestSealIsAppendedSoonAfterWrites(t *testing.T) {
 	})
 }
 
-// earlierRelease wraps a Network so that nodes report its "known" field as their highest supported cluster version, as an earlier
-// release would.
+// earlierRelease wraps a Network so that nodes report a lower maximum cluster version, as an earlier release would. The field
+// "known" holds that version.
 type earlierRelease struct {
 	peerrpc.Network
 	known *atomic.Uint32

@@ -249,7 +249,7 @@ func (c *Cluster) disconnectOnFailure() {
 	}
 
 	if errors.Is(c.life.Err(), fsm.ErrStateReplaced) {
-		return // Raft must still reply to the snapshot's sender
+		return // stay connected, because Raft must still reply to the snapshot's sender
 	}
 	_ = c.transport.Close()
 	_ = c.others.Close()

@@ -136,8 +136,9 @@ func TestRestartedNodeAcceptsNewMemberAsLeader(t *testing.T) {
 	})
 }
 
-// admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.IsKnownNode decides. A starting
-// node has no Cluster yet, and accepts only the founders, so that no other node can connect before IsKnown is able to reject it.
+// admits reports whether the node named first accepts a connection from the node named second. As in production,
+// Cluster.IsKnownNode decides. A starting node has no Cluster yet, so it accepts only the founders until IsKnownNode is
+// available.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
 		return n.IsKnownNode(from)

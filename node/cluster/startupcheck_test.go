@@ -92,8 +92,8 @@ func TestPeerHelloDuringRecoverDoesNotPanic(t *testing.T) {
 	})
 }
 
-// The startup check uses the running node's registry ID and voter list. If a nonvoting peer belongs to another registry, the
-// check logs the mismatch and passes.
+// The startup check takes the registry ID and the voter list from the running node. If a peer that is not in that list belongs to
+// another registry, the check only logs the mismatch, and passes.
 func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -182,8 +182,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrLogHint(err)), err.Error())}
 	}
 
-	// The variable "named" is the ability whose fault err describes. The loop below skips that fault, to avoid reporting it
-	// twice.
+	// err is the main reason, and "named" is the ability that err concerns. The loop below skips that ability's fault, to avoid
+	// reporting it twice.
 	named, err := wire.AbilityClock, c.clocks.Warning(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()

@@ -219,8 +219,8 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 	})
 }
 
-// A lagging state could reject a write that depends on an earlier write, which another node has acknowledged. So a rejection is
-// returned only after a read barrier and a second validation.
+// A write may depend on an earlier write that another node has acknowledged, but that this node has not applied yet. To avoid
+// rejecting such a write, a node returns a rejection only after a read barrier and a second validation.
 func TestRejectedWriteIsRevalidatedAfterReadBarrier(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -22,8 +22,8 @@ type pausedTransfer struct {
 	resume func()
 }
 
-// startPausedTransfer returns once the snapshot transfer has paused. The result's "resume" field continues the transfer, and its
-// "copies" field counts the snapshots sent.
+// startPausedTransfer returns once the snapshot transfer has paused. The result can resume the transfer, and counts the snapshots
+// sent.
 func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
 	p := new(pausedTransfer)
 	var link gate // link.pass blocks while the gate is shut
@@ -73,7 +73,7 @@ func TestJoiningNodeNeedsOnlyOneSnapshot(t *testing.T) {
 
 		f.keepErasing(4 * scrubPeriod)
 
-		// The pause must not make a watchdog restart the receiver.
+		// During the pause, the receiver must pass its liveness check, so that a watchdog does not restart it.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := f.server("r1").node().watchdog.CheckAlive(ctx); err != nil {

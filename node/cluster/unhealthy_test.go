@@ -250,7 +250,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	return writes, proofs
 }
 
-// playShared injects the same fault into all nodes. Only the functions that depend on the broken ability may stop.
+// playShared injects the same fault into all nodes. Only the features that depend on the broken ability may stop working.
 func (run *scenarioRun) playShared() {
 	fault, term := run.faults[0], run.term()
 	run.asked = run.others("")
@@ -268,8 +268,8 @@ func (run *scenarioRun) playShared() {
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
 
-	// These faults may change the term. Either they are detected only on the leader, or they make Raft or the test itself change
-	// the leader.
+	// The Raft term may change under these faults: some are detected only on the leader, and the others make Raft or the test
+	// itself change the leader.
 	moves := []*persistentFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
@@ -278,7 +278,7 @@ func (run *scenarioRun) playShared() {
 	run.mustWork(writesAfterError, true)
 }
 
-// await fails the test unless the function "ok" returns true by began.Add(limit).
+// await fails the test unless ok() returns true by began.Add(limit).
 func (run *scenarioRun) await(what string, began time.Time, limit time.Duration, ok func() bool) {
 	run.t.Helper()
 	for !ok() && time.Since(began) <= limit {
@@ -313,8 +313,10 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 }
 
 // mustWork requires a write to succeed within the limit. If "proved" is true, the write must also become provable. mustWork
-// returns how long the write and the proof took. It first waits a second, because a leader may need that long to detect its
-// fault. That second is included in the results unless the first attempt succeeds at once.
+// returns how long the write and the proof took.
+//
+// It first waits a second, because a leader may need that long to detect its fault. The results include that second unless the
+// first attempt succeeds at once.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond

@@ -22,8 +22,8 @@ import (
 // between this write's validation and its Apply. Apply then rejects this write, and it is validated again.
 const maxAttempts = 16
 
-// The writes type accepts the writes of clients. The leader validates each write against its state, in the caller's goroutine and
-// without a lock, and hands it to the proposer. Any other node forwards it to the leader (forward.go).
+// The writes type accepts clients' writes. The leader validates each write against its state, in the caller's goroutine and
+// without a lock, and hands the write to the proposer. Any other node forwards the write to the leader (forward.go).
 type writes struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime

@@ -13,11 +13,12 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// EarlyElection shortens failover when the leader's process is gone. If the leader refuses connections, it starts an election as
-// soon as the lease has expired, without Raft's random delay. That delay normally prevents split votes, so EarlyElection picks a
-// single candidate during the pre-vote instead. See node/cluster/DESIGN.md, "A leader whose process is gone".
+// EarlyElection shortens failover when the leader's process is gone. If the leader refuses connections, EarlyElection starts an
+// election as soon as the lease has expired, without Raft's random delay. That delay normally prevents split votes, so
+// EarlyElection picks a single candidate during the pre-vote instead. See node/cluster/DESIGN.md, "A leader whose process is
+// gone".
 //
-// Only one goroutine may call Watch. The other methods are safe for concurrent use.
+// Only one goroutine may call ShortenTimeoutIfLeaderIsGone. The other methods are safe for concurrent use.
 type EarlyElection struct {
 	Name            string // this node's name
 	ElectionTimeout time.Duration
@@ -36,7 +37,7 @@ type EarlyElection struct {
 // campaign is this node's attempt to win an early election.
 type campaign struct {
 	term     uint64
-	ctx      context.Context // cancelled by the withdraw function; expires once Raft's own timeout has passed on every voter
+	ctx      context.Context // ends when this node withdraws, or when Raft's own timeout has passed on every voter
 	withdraw context.CancelFunc
 	rivals   map[raft.ServerID]*rival
 }
@@ -44,11 +45,11 @@ type campaign struct {
 // rival tracks another member, a potential competitor, during a campaign.
 type rival struct {
 	refused    atomic.Bool   // this node has rejected a pre-vote request from the rival
-	leaderless chan struct{} // closed at that rejection; a rival that requests pre-votes has no leader, and so grants them too
+	leaderless chan struct{} // closed at that rejection: the rival has lost the leader, and so grants pre-votes
 }
 
-// ShortenTimeoutIfLeaderIsGone makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of this node's current
-// leader, or "" if there is none. Call Watch periodically.
+// ShortenTimeoutIfLeaderIsGone makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of
+// this node's current leader, or "" if there is none. Call it periodically.
 func (e *EarlyElection) ShortenTimeoutIfLeaderIsGone(leader string) {
 	gone := e.isGone(leader)
 	if gone == e.leaderGone {
@@ -101,9 +102,9 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // RequestPreVote uses the callback to request a voter's pre-vote for the given term, and returns the result that Raft should
 // count.
 //
-// A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. So
-// during a campaign, RequestPreVote retries as soon as the voter requests a pre-vote itself. An unhealthy voter never requests
-// one, so RequestPreVote also retries once after a pause that is longer than the heartbeat interval.
+// A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. During
+// a campaign, RequestPreVote retries sooner: when the voter's own pre-vote request shows that it has timed out. An unhealthy
+// voter sends no such request, so RequestPreVote also retries once after a pause that is longer than the heartbeat interval.
 func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, ask func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {

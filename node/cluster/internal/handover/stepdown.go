@@ -41,7 +41,7 @@ type StepDownController struct {
 	// Only Run's goroutine uses these fields.
 	stepDownAt      time.Time // zero while there is no reason to step down
 	nextPollAt      time.Time
-	mutedWhenCutOff bool   // the node has already muted itself, without a successor, during the current network fault
+	mutedWhenCutOff bool   // the node has muted itself once during the current network fault
 	minCommitToMute uint64 // commit index to reach before the node may force another election
 	lastCountedTerm uint64
 }

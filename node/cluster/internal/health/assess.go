@@ -22,7 +22,7 @@ type Result struct {
 	grade   wire.Fitness // the node's grade if the check fails
 	err     error        // nil if the check passes
 	lingers bool         // the node stays impaired for recoveryPeriod after a failure has cleared
-	backlog bool         // the result is from the check Monitor.Backlog
+	backlog bool         // the result comes from Monitor.Backlog
 }
 
 // Assessment is the health of a node. It has at most one fault for each ability.

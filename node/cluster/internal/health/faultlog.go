@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// How long a follower may lag behind the commit index before the lag is logged. Lag is normal after a join, restart or write
-// burst.
+// These periods say how long a follower may lag behind the commit index before the lag is logged. Lag is normal after a join,
+// restart or write burst.
 const (
 	quietPeriod   = 5 * time.Second // after this, log a warning
 	catchUpPeriod = time.Minute     // after this, log an error
@@ -21,7 +21,7 @@ type faultLog struct {
 	name  string // this node's name
 	event event.Reporter
 
-	faults      Faults                // the faults logged as of the last update
+	faults      Faults                // the logged faults that have not ended yet
 	errors      map[wire.Ability]bool // which of those faults were logged as errors
 	behindSince time.Time             // zero unless the node was behind at the last update
 }

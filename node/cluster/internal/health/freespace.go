@@ -27,7 +27,7 @@ type FreeSpaceGuard struct {
 	free       atomic.Uint64 // the last measurement
 }
 
-// NewFreeSpaceGuard returns the FreeSpace of the file system that holds dir. It takes the first measurement.
+// NewFreeSpaceGuard returns a guard for the file system that holds dir. It takes the first measurement.
 func NewFreeSpaceGuard(disk Disk, dir string, reserve uint64) *FreeSpaceGuard {
 	f := &FreeSpaceGuard{disk: disk, dir: dir, reserve: reserve}
 	f.refresh()

@@ -115,9 +115,9 @@ func (m *Monitor) Run() {
 		m.Storage.sample()
 		m.Replication.Sample()
 
-		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice. But
-		// keep the fault if this loop has already logged a clock fault, such as an offset from the other nodes. Omitting it then
-		// would log a false recovery.
+		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice.
+		// The exception is a clock fault that this loop has already logged, such as an offset from the other nodes. Omitting that
+		// fault would log a false recovery.
 		behind := m.Backlog.Fault() != nil // checked both before and after Assess, because the backlog can clear meanwhile
 		faults := m.Assess().AllFaults()
 		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
 
-// maxClockStep is how far this node's clock may be stepped before earlier reports become unusable. A report holds the sender's
-// offset from this node's clock, and a larger step makes that offset invalid.
+// maxClockStep is how far this node's clock may be stepped before earlier reports become unusable. A stored report holds the
+// offset between the sender's clock and this node's, and a larger step makes that offset invalid.
 const maxClockStep = clock.MaxOffset / 10
 
 // offsetFromMajority returns how far this node's clock is ahead of the median of all voters' clocks, including its own. The

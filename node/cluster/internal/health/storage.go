@@ -141,10 +141,11 @@ func (s *Storage) slowFor() time.Duration {
 	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
 }
 
-// DiskExhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first append.
+// DiskExhausted reports whether the disk has no room for even one entry. As the leader, this node would be deposed at its first
+// append.
 //
-// It becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone is not
-// enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
+// The result becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone
+// is not enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
 func (s *Storage) DiskExhausted() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.LastFreeBytes() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
