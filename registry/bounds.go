@@ -95,9 +95,9 @@ type Bounds struct {
 	Retention Days      `json:"retention,omitzero"` // how long the company may keep what it has read
 }
 
-// AccreditedUses returns the uses that appear in two versions of an organisation's record: the current one (inForce), and the one
-// that the last "active" status statement approved (named). Uses are compared with [Purpose.Equal]. Either record may be nil. The
-// result shares memory with inForce.
+// AccreditedUses returns the uses that appear in both of two versions of an organisation's record. The argument inForce is the
+// current version, and the argument named is the version that the last "active" status statement approved. Either may be nil.
+// Uses are compared with [Purpose.Equal]. The result shares memory with inForce.
 //
 // AccreditedUses ignores the organisation's status, although an accredited use is valid only while the status is OrgActive.
 func AccreditedUses(inForce, named *Record) []Purpose {

@@ -23,7 +23,7 @@ const (
 	Conflict     = Kind("conflict")     // based on outdated state, such as an old prev or cursor
 	Gone         = Kind("gone")         // deactivated or erased
 	TooLarge     = jws.TooLarge         // exceeds a documented limit; checked before parsing
-	Misdirected  = Kind("misdirected")  // another country is responsible: Error.Country
+	Misdirected  = Kind("misdirected")  // another country is responsible; see Error.Country
 	Quota        = Kind("quota")        // too many operations or requests; see Error.RetryAfter
 	Unverifiable = Kind("unverifiable") // the response could not be verified or parsed
 	Unavailable  = Kind("unavailable")  // temporary failure; retrying is safe
@@ -38,7 +38,7 @@ type Error struct {
 	Kind       Kind
 	Detail     string
 	Head       OpID          // Conflict: the head of the record; may be empty
-	Country    Country       // Misdirected: the responsible country. A resolver's Unavailable or Stale: the failed country
+	Country    Country       // Misdirected: the responsible country. Unavailable or Stale, from a resolver: the country that failed
 	Endpoints  []string      // Misdirected: base URLs of the responsible country's nodes, if known
 	RetryAfter time.Duration // Quota, Unavailable: when to try again; 0 if unknown
 
@@ -68,7 +68,7 @@ func (e *Error) Unwrap() error { return e.Kind }
 func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
 // CauseCode returns a stable code for why the request failed, such as "outcome-unknown" or "no-leader". New codes may be added.
-// An empty result means that the cause is unknown: it may still be one that has a code.
+// An empty result means that the cause is unknown, so it does not rule out any of the causes that have codes.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As supports errors.As for this module's internal cause codes in e.Cause. It matches no other target type.

@@ -61,7 +61,7 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 	keys := formatKeys(t, text)
 	seen := map[string]bool{}
 
-	// example returns the example with this label, and notes that it was checked.
+	// The example helper returns the example with this label, and notes that it was checked.
 	example := func(label string) string {
 		seen[label] = true
 		return examples[label]
@@ -74,8 +74,8 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 		}
 	}
 
-	// The signed function signs the example whose label is payload, with the named key. An empty kid defaults to the key's
-	// Multikey.
+	// The signed helper signs an example with the named key. The argument payload is the example's label. An empty kid defaults
+	// to the key's Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {

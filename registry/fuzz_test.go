@@ -95,8 +95,8 @@ func FuzzPayload(f *testing.F) {
 	})
 }
 
-// A parsed disclosure keeps its text and digest. The seeds are the disclosures in the test histories. In an operation's SD-JWT,
-// these are the parts that contain no dot.
+// A parsed disclosure keeps its text and digest. The seeds are the disclosures in the test histories, which are the parts of an
+// operation's SD-JWT that contain no dot.
 func FuzzParseDisclosure(f *testing.F) {
 	seen := map[string]bool{}
 	forEachHistoryStep(f, func(_ history, st step) {
@@ -127,8 +127,8 @@ func FuzzParseDisclosure(f *testing.F) {
 	})
 }
 
-// An identifier has only one valid spelling. It has 69 lower-case characters, and the first 13 are "did:dcann:", the country and
-// a colon.
+// An identifier has only one valid spelling, which is in lower case and has 69 characters. The first 13 are "did:dcann:", the
+// country and a colon.
 func FuzzParseID(f *testing.F) {
 	id := string(unknownProvider())
 	for _, s := range []string{id, strings.ToUpper(id), id[:68], id + "a", "did:dcann:xk:" + id[13:], "did:web:example.org", ""} {

@@ -2,8 +2,8 @@ package registry
 
 import "fmt"
 
-// Home returns the country in which a record is currently registered. The rules get this fact only from Home. A nil Home assumes
-// that each record is still in the country where it was created, which is part of the record's identifier.
+// Home returns the country in which a record is currently registered. The rules have no other source for that country. A nil Home
+// assumes that each record is still in the country where it was created. That country's code is part of the record's identifier.
 type Home func(ID) Country
 
 // Of returns the country in which record id is currently registered. h may be nil.

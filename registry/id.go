@@ -45,13 +45,13 @@ func ParseOpID(s string) (OpID, error) {
 	return OpID(s), nil
 }
 
-// Digest returns the SHA-256 digest in the name, or zero if o is not a valid name.
+// Digest returns the SHA-256 digest that o encodes, or zero if o is not a valid OpID.
 func (o OpID) Digest() [32]byte {
 	d, _ := jws.ParseName(string(o))
 	return d
 }
 
-// OpIDOf returns the name with this digest. It is the inverse of OpID.Digest.
+// OpIDOf returns the OpID that encodes this digest. It is the inverse of OpID.Digest.
 func OpIDOf(digest [32]byte) OpID { return OpID(jws.FormatName(digest)) }
 
 // ID identifies a passport or an organisation: did:dcann:<country>:<suffix>, always 69 characters. The ID does not say which of

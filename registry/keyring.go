@@ -119,7 +119,8 @@ func (r *Replay) Keyring() Keyring {
 	return ring
 }
 
-// At returns the keys that are valid for a message, such as a receipt, that its signer has dated t.
+// At returns the keys that may have signed a message with the date t. The date is the one that the signer states, as in a
+// receipt.
 func (ring Keyring) At(t time.Time) Keyring {
 	at := MillisOf(t)
 	return slices.DeleteFunc(slices.Clone(ring), func(s KeySpan) bool {
@@ -140,11 +141,11 @@ func (s KeySpan) validBetween(latest, earliest Millis) bool {
 type Logged struct {
 	Time    Millis
 	Abroad  bool // the provider is foreign, so the proof of its keys may have been minutes old
-	Carried bool // imported in a move: Time is the arrival, so only iat dates the statement
+	Carried bool // imported in a move: Time is the time of arrival, so only iat says when it was signed
 }
 
-// Logged describes how the acceptance a, of one of this passport's strands, entered the log. here is the country that logged it,
-// and t is the time of the log entry.
+// Logged describes how an acceptance of one of this passport's strands entered the log. The argument here is the country that
+// logged the acceptance, and t is the time of the log entry.
 func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
 	return Logged{Time: t, Abroad: a.Iss.Country() != here,
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == t })}

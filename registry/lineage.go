@@ -31,8 +31,8 @@ type Lineage struct {
 	Created Millis
 	Updated Millis // registry time of the head
 
-	// RecordSeq is the seq of the operation that contains the current record. That operation is the head, or the operation before
-	// it if the head is a deactivation. An erased record has no current record.
+	// RecordSeq is the seq of the operation that contains the current record. That is the head or, if the head is a deactivation,
+	// the operation before the head. An erased record has no current record.
 	RecordSeq uint64
 
 	// Stack holds the operations that have not been undone, oldest first, without the create. Applying an operation drops the
@@ -57,8 +57,8 @@ type EffectiveOperation struct {
 	Base   uint64 // seq of the operation that contains the base: the record before this operation
 	Strong bool   // signed by the base's strongest rotation key, so it cannot be undone
 
-	// First is the strongest rotation key of the base, or empty if Strong is set. Once that key has signed a later operation on
-	// the stack, this operation can no longer be undone, because no key outranks it.
+	// First is the strongest rotation key of the base, or empty if Strong is set. No key outranks First, so this operation cannot
+	// be undone once First has signed a later operation on the stack.
 	First jws.Multikey
 }
 
@@ -253,7 +253,8 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	return v, base, nil
 }
 
-// undoable returns a copy of the operations on the stack that are within the recovery window. The window includes its end.
+// undoable returns a copy of the operations on the stack that are within the recovery window. An operation that is exactly as old
+// as the window is still within it.
 func (l *Lineage) undoable(env Env) []EffectiveOperation {
 	from := slices.IndexFunc(l.Stack, func(s EffectiveOperation) bool { return env.Now <= s.Time.Add(env.Policy.Window()) })
 	if from < 0 {
@@ -343,7 +344,8 @@ func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Effec
 }
 
 // outranked yields the operations on the stack that some key could undo, newest first. It ignores the recovery window. Undoing an
-// operation also undoes all later ones, so it is impossible once the base record's strongest key has signed any of them.
+// operation also undoes all later ones. An operation therefore cannot be undone if the strongest key of its base record has
+// signed it or any later operation.
 func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	return func(yield func(*EffectiveOperation) bool) {
 		var signers []jws.Multikey // the signers of this and all later operations
@@ -360,8 +362,8 @@ func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 }
 
 // checkAgainstState runs the checks that need the stored state. The record's kind must not change, retirement times must match
-// the base record, and strand IDs must be unique, including among the stored disclosures. It must run after the signature check,
-// or anybody could learn from its errors what the registry stores.
+// the base record, and strand IDs must be unique, including among the stored disclosures. Call checkAgainstState only after the
+// signature check, or anybody could learn from the errors what the registry stores.
 func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error {
 	if op.Record == nil {
 		return nil
@@ -394,9 +396,9 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	return nil
 }
 
-// checkRetired checks that no key's retirement time is in the future or differs from the time in the base record, "before". The
-// base record is nil for a create. For a recover, it is the record that preceded the undone operations, so that a thief cannot
-// retire the holder's keys permanently.
+// checkRetired checks that no key's retirement time is in the future or differs from its retirement time in the base record. The
+// argument "before" is the base record, and is nil for a create. For a recover, the base is the record that preceded the undone
+// operations, so that a thief cannot retire the holder's keys permanently.
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {

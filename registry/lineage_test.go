@@ -9,8 +9,8 @@ import (
 // of a weaker one for 72 hours, with an operation called recover. The single letter passed to mustApply and wantRefused
 // is the key that signs. The "" passed to wantRefused accepts any error text.
 
-// A recover can restore keys that a thief has retired, because the record in the recover is compared with the record before the
-// theft. A comparison with the thief's record would force the keys to stay retired.
+// A recover can restore keys that a thief has retired, because its record is checked against the record before the theft. If it
+// were checked against the thief's record, the keys would have to stay retired.
 func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -35,8 +35,8 @@ func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 	s.mustApply("a", s.draftRecover(theft, stolen))
 }
 
-// An operation by a weak key is final as soon as the strongest key has signed a later one, because nobody can undo the later one.
-// FinalAt must then report no deadline, or clients would wait 72 hours for nothing.
+// An operation by a weak key is final as soon as the strongest key has signed a later operation, which nobody can undo. FinalAt
+// must then report no deadline, or clients would wait 72 hours for nothing.
 func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

@@ -270,8 +270,8 @@ func (r *modelRecord) push(op *modelOp) {
 	r.dropUnreferenced(op.time)
 }
 
-// refundQuota removes the undone operation and all later ones from the quotas. Only three recovers a day get a refund. The limit
-// is six for a recover that leaves no operation undoable.
+// refundQuota stops counting the undone operation, and all later ones, towards the quotas. Only three recovers a day get such a
+// refund, or six if the recover leaves no operation undoable.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {

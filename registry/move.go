@@ -57,7 +57,7 @@ func (l *Lineage) closedMoves() []Move {
 	return l.Moves[:n:n]
 }
 
-// After returns a Home that is like h, but reflects the moves in l, the lineage of one record. l can be nil.
+// After returns a Home that is like h, but also reflects the moves in one record's lineage, l. l can be nil.
 func (h Home) After(l *Lineage) Home {
 	moves := l.closedMoves()
 	if moves == nil {
@@ -233,7 +233,7 @@ type Step struct {
 	Country Country
 	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
 	Seq     uint64    // seq of the operation, or of the move's transfer
-	Move    int       // index in Lineage.Moves of this step's move or, for an operation, of the next move
+	Move    int       // index in Lineage.Moves: the move that this step is part of, or the next move after this operation
 }
 
 // Steps yields the history of a passport that is not erased, oldest first.

@@ -30,7 +30,7 @@ type Accreditation struct {
 }
 
 // EffectiveStatus derives an organisation's status from this accreditation and from the organisation's current record, inForce.
-// The argument "named" is the record in operation a.Seq, or nil if the organisation was never active.
+// The argument "named" is the record of the operation whose seq is a.Seq, or nil if the organisation was never active.
 func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	switch {
 	case a.Status == OrgSuspended || a.Status == OrgRevoked:
@@ -167,7 +167,7 @@ func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
 		return CountryUnreachable
 	case !p.Known:
 		return ProviderUnknown
-	case p.OrgStatus == OrgRevoked: // checked before Status, so that a deactivation does not mask it
+	case p.OrgStatus == OrgRevoked: // checked before Status, so that a deactivation does not hide the revocation
 		return ProviderRevoked
 	case p.Status != Active:
 		return ProviderDeactivated

@@ -209,8 +209,8 @@ func (p *Policy) check() error {
 	return nil
 }
 
-// MaxUndoable is the limit on a policy's daily quota multiplied by its recovery window in days. It bounds how many operations of
-// a record can be undoable at once, because the record's database row lists them all.
+// MaxUndoable is the largest allowed product of a policy's daily quota and its recovery window in days. It limits how many
+// operations of a record can be undoable at once. The limit is needed because the record's database row lists them all.
 const MaxUndoable = 3000
 
 // MaxPerDay is the highest daily quota that a policy may set. It is limited because a record's database row stores the time of

@@ -87,7 +87,7 @@ func TestPolicyUpdateValidation(t *testing.T) {
 }
 
 // Each case makes one setting of a valid policy invalid. ParsePolicy and Sign must both refuse the result. RecoveryWindow is in
-// seconds. The valid policy has 72 hours, which is the minimum except in test countries such as qm.
+// seconds. The valid policy's window is 72 hours, which is the minimum except in test countries such as qm.
 func TestMalformedPolicyIsRefused(t *testing.T) {
 	t.Parallel()
 	cases := map[string]func(*Policy){

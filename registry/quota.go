@@ -20,8 +20,8 @@ type Counted struct {
 	Undone bool // an undone deactivation, which counts only towards the deactivation quota
 }
 
-// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. Two types of operation are exempt. A recover is
-// exempt because only a key stronger than its signer can undo it. An erase is exempt because nothing can follow it.
+// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. A recover is exempt, because only a key stronger than
+// its signer can undo it, which limits the number of recovers in a row. An erase is exempt, because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
@@ -55,8 +55,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund refunds the quota of the operations from the given time on. They have all been undone, by this recover or an earlier
-// one. The receiver is the lineage after the recover.
+// refund refunds the quota used by the operations at or after the time "since". This recover or an earlier one has undone them
+// all. The receiver is the lineage after the recover.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {
@@ -73,7 +73,7 @@ func (l *Lineage) refund(since Millis, env Env) {
 
 	var kept []Counted
 	for _, c := range l.Recent {
-		if c.Time >= since && c.Act == Deactivate { // still counts as a deactivation, or that quota could never be reached
+		if c.Time >= since && c.Act == Deactivate { // still counts as a deactivation, or the deactivation quota could never be reached
 			c.Undone = true
 		}
 		neverRefunded := c.Act == Recover || c.Act == Create

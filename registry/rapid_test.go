@@ -49,8 +49,8 @@ type randomHistory struct {
 	strands []Disclosure
 }
 
-// keyNames is short, so that the same keys are often drawn again. The test's IDs collide too: two strands have the ID "x", and a
-// key may have that ID as well.
+// keyNames has few names, so that the same keys are often drawn again. The test also provokes ID collisions: two strands have the
+// ID "x", and a key may have that ID as well.
 var keyNames = []string{"a", "b", "c", "d"}
 
 func newRandomHistory(tb testing.TB) *randomHistory {
@@ -302,7 +302,8 @@ func (p *randomHistory) replay(t *rapid.T) {
 	p.submit(t, raw, &again)
 }
 
-// wait advances the clock, often to the end of a quota period or recovery window, or to 1 ms before or after it.
+// wait advances the clock. It often stops exactly at the end of a quota period or recovery window, or 1 ms before or after that
+// end.
 func (p *randomHistory) wait(t *rapid.T) {
 	edges := []Millis{p.now.Add(time.Duration(rapid.IntRange(1, 100*3600*1000).Draw(t, "ms")) * time.Millisecond)}
 	if rapid.Bool().Draw(t, "shortly") {

@@ -58,9 +58,9 @@ func NewReplay(p *Policy) *Replay {
 	}
 }
 
-// ReplayPast returns an empty history for replaying objects that the country's registry has already accepted. The current policy,
-// p, may have other limits than the policy under which they were accepted. The history therefore does not enforce quotas or clock
-// skew, and does not compare strand IDs with stored disclosures.
+// ReplayPast returns an empty history for replaying objects that the country's registry has already accepted. p is the current
+// policy, whose limits may differ from those under which the objects were accepted. The history therefore does not enforce quotas
+// or clock skew, and does not compare strand IDs with stored disclosures.
 func ReplayPast(country Country, p Policy) *Replay {
 	p.Country = country
 	r := NewReplay(nil)

@@ -273,7 +273,7 @@ func badKeys(s *scene) map[string]string {
 	honest := must(new(edwards25519.Point).SetBytes(key(s, "a").ed[32:]))(s)
 	one := append([]byte{1}, make([]byte, 31)...)
 
-	// y = p + 3 is a point, but its canonical encoding is y = 3.
+	// The value y = p + 3 decodes to a point on the curve, but that point's canonical encoding is y = 3.
 	notCanonical := append([]byte{0xf0}, bytes.Repeat([]byte{0xff}, 30)...)
 	p256 := key(s, "p256").p256.PublicKey
 	uncompressed := must(p256.Bytes())(s)

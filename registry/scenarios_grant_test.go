@@ -19,7 +19,7 @@ func shop(s *scene, uses ...Purpose) *Record {
 	return r
 }
 
-// use returns a declared use of these data classes. max may be nil.
+// The use helper returns a declared use of these data classes. max may be nil.
 func use(max *Bounds, classes ...string) Purpose {
 	return Purpose{Purpose: []string{service}, Class: classes, Max: max}
 }

@@ -40,7 +40,7 @@ var quotaScenarios = map[string]scenario{
 
 		s.wantRefused(Quota, "10 operations an hour", "c", s.draft(Update, passport(s, "c d")))
 
-		// Undoing the theft refunds everything but the create, which leaves room for 9 updates.
+		// Undoing the theft refunds the quota of every operation but the create, which leaves room for 9 updates.
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a")))
 		for range 9 {
 			s.mustApply("a", s.draft(Update, passport(s, "a")))
@@ -194,7 +194,7 @@ var orderScenarios = map[string]scenario{
 		other.Path = "elsewhere"
 		s.mustApply("a", s.draft(Create, passport(s, "a", x)), x)
 
-		// Without a valid signature, the error must not reveal that a private strand has the id x.
+		// If the signature is invalid, the error must not reveal that a private strand has the ID "x".
 		y := disclosure(s, other)
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Update, passport(s, "a", x, y)), y))
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Update, organisation(s, "a", "Vault"))))

@@ -451,7 +451,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wait(window)
-		s.mustApply("b", s.draft(Update, passport(s, "a b", x, d)), d) // x's id is free again, and its digest is like a decoy
+		s.mustApply("b", s.draft(Update, passport(s, "a b", x, d)), d) // x's strand ID is free again, and x's digest acts as a decoy
 		s.wantHeld(d)
 	}},
 	"valid_disclosures_undone": {"what only an undone record refers to is dropped", func(s *scene) {

@@ -194,7 +194,7 @@ var recoverScenarios = map[string]scenario{
 		weak := s.mustApply("c", s.draft(Update, passport(s, "a b c")))
 		strong := s.mustApply("a", s.draft(Update, passport(s, "a c")))
 		s.wantRefused(Forbidden, string(strong.Name), "b", s.draftRecover(weak, passport(s, "b")))
-		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // nor can key a, which has signed since
+		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // key a cannot undo its own later update
 		s.wantRefused(Forbidden, "", "b", s.draftRecover(strong, passport(s, "b")))
 	}},
 	"valid_recover_of_recover": {"a recover can be undone by a key that is stronger still; what it took off stays off", func(s *scene) {

@@ -71,7 +71,7 @@ func (s *Statement) listedKey(iss ID) (id string, err error) {
 	return id, nil
 }
 
-// verify checks the signature with the record's key that has the given ID. The record belongs to the issuer iss, and may be nil.
+// verify checks the signature against the key with the given ID in record. That is the record of the issuer iss, and may be nil.
 // The error's kind is Forbidden if there is no such key, or BadSignature.
 func (s *Statement) verify(iss ID, record *Record, id string) error {
 	var key Key

@@ -171,12 +171,12 @@ type AcceptanceEnv struct {
 	Signature      error // result of Acceptance.Verify; nil if the proposer has verified it
 }
 
-// Check validates the acceptance a against s, the strand's current state, in the order given in registry/FORMAT.md, and returns
-// the new state. s is nil if the strand has no statement yet.
+// Check validates the acceptance a in the order given in registry/FORMAT.md, and returns the strand's new state. s is the
+// strand's current state, or nil if the strand has no statement yet.
 //
-// A passport's digests are public, but which of them are private strands, and at which provider, is secret. Check therefore
-// reveals a private strand only to its provider. Anyone else gets the same error as for a strand that does not exist. The timing
-// is also the same, because the caller verifies the signature before it looks up the strand.
+// A passport's digests are public, but it is secret which of them belong to private strands, and who provides those strands.
+// Check therefore reveals a private strand only to its provider. Anyone else gets the same error as for a strand that does not
+// exist. The timing is also the same, because the caller verifies the signature before it looks up the strand.
 //
 // The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden, BadSignature or Invalid.
 func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceState, error) {

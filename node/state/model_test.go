@@ -154,8 +154,8 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	}
 }
 
-// canUndo reports whether the operations in stack can be undone: the record that preceded them must have a key that outranks all
-// their signers.
+// canUndo reports whether the operations in stack can be undone. That requires a key, in the record before those operations, that
+// outranks every key that signed one of them.
 func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) bool {
 	base := r.record(stack[0].Base)
 	return !slices.ContainsFunc(stack, func(s registry.EffectiveOperation) bool { return base.Rank(s.Signer) == 0 })
@@ -175,7 +175,7 @@ func (m *model) updateOrgStatus(r *modelRecord) {
 	}
 	if st := r.acc.EffectiveStatus(r.inForce(), named); st != r.orgStatus {
 		r.orgStatus = st
-		m.entries = append(m.entries, orgStatusEntries[st]) // in the same Raft entry, so at the same time
+		m.entries = append(m.entries, orgStatusEntries[st]) // both log entries come from one Raft entry, so they have the same time
 	}
 }
 

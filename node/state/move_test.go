@@ -36,8 +36,8 @@ func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operat
 	return op
 }
 
-// arrivalOf returns the arrival request for a move of p out of fx's country. The argument bundleOf is the ID of the record whose
-// bundle is attached. In a valid request, it is p.id.
+// arrivalOf returns the arrival request for moving p out of fx's country. It attaches the bundle of the record with the ID
+// bundleOf, which is p.id in a valid request.
 func (fx *fixture) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Disclosure) []byte {
 	b, pages := fx.publishBundle(bundleOf, proof.Query{Disclosures: known})
 	return proof.Attach(fx.signArrival(p, b), pages)
@@ -197,7 +197,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	from.mustSucceed(n.reportArrival(alice, from, to))
 	crash(to)
 
-	// The old country purges the passport once the duration keptAfterArrival has passed since the report.
+	// After the report, the old country keeps the passport's rows for the duration keptAfterArrival, and then purges them.
 	n.advance(keptAfterArrival - time.Hour)
 	if n.prove(from, alice.id).Record(alice.id).History() == nil {
 		t.Error("the old country has purged the history an hour early")
@@ -303,7 +303,7 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.wantRefused(registry.Conflict, "has not closed", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Invalid, "another record", errorOf(arrive(from.arrivalOf(alice, bob.id))))
 
-	// Alice arrives too early, then in the wrong country, and then with Bob's keys.
+	// Alice's arrival is submitted too early, then to the wrong country, and then signed with Bob's keys.
 	from.mustApply(alice, from.signTransfer(alice, "xb"))
 	n.wantRefused(registry.Conflict, "can still be undone", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.advance(untilFinal)
@@ -412,8 +412,8 @@ func TestSampledSequencesOfFourCountryMoves(t *testing.T) {
 	moveFourTimes(t, 5) // every fifth of the 16 routes
 }
 
-// moveFourTimes tests every oneIn-th route. Each bit of a route's number picks one move's destination from the two other
-// countries.
+// moveFourTimes tests one in every oneIn routes. A route is a number with one bit per move. The bit picks which of the two other
+// countries is the destination.
 func moveFourTimes(t *testing.T, oneIn int) {
 	for route := 0; route < 1<<registry.MaxMoves; route += oneIn {
 		t.Run(fmt.Sprintf("%04b", route), func(t *testing.T) {

@@ -119,7 +119,8 @@ func (fx *fixture) publishBundle(id registry.ID, q proof.Query) (b *proof.Bundle
 	return b, text
 }
 
-// prove publishes the log, and verifies a record's bundle. known lists the disclosures of private strands to include.
+// prove publishes the log, and verifies a record's bundle. The argument known lists the disclosures of the private strands to
+// include.
 func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosure) *proof.Answer {
 	n.t.Helper()
 	b, _ := fx.publishBundle(id, proof.Query{Disclosures: known})

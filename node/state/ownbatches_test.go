@@ -33,7 +33,7 @@ func TestEncodedBatchCache(t *testing.T) {
 		t.Errorf("second take = %v, want nil", got)
 	}
 
-	// Newer batches evict the second one, which must then be decoded from its bytes.
+	// Newer batches evict the second batch from the cache, so it must be decoded from its bytes.
 	for range maxOwnBatches {
 		encode(3)
 	}

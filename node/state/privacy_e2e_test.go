@@ -70,7 +70,8 @@ func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 	}
 
 	for what, acceptance := range cases {
-		// refusal signs the acceptance in advance, so that the function that it returns runs only the check to be timed.
+		// The refusal helper signs an acceptance in advance, and returns a function that only checks it. That keeps signing out
+		// of the timing.
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)
 			return func() {

@@ -37,7 +37,7 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 
 		for _, event := range []struct {
 			name  string
-			moves bool // whether the change gives the record a new log position when the strand is public
+			moves bool // true if, with a public strand, the change gives the record a new log position
 			do    func()
 		}{
 			{
@@ -144,7 +144,7 @@ func TestErrorForForgedAcceptanceDoesNotLeakPrivateStrand(t *testing.T) {
 		t.Error("the provider's own acceptance is not known")
 	}
 
-	// A guess has the right content without a valid signature. It gets the same error as a guess about a decoy.
+	// A forged acceptance with the right content gets the same error as a forged acceptance of a decoy.
 	_, err := fx.submit(fx.store.Check(withBadSignature(t, signed), fx.now))
 	fx.wantRefused(registry.NotFound, err)
 }
@@ -198,8 +198,8 @@ func TestNumberOfDatabaseReadsDoesNotLeakPrivateStrand(t *testing.T) {
 	}
 }
 
-// Anybody can copy a public disclosure into their own record. Log entries for the copy must have a different subject from those
-// for the original strand.
+// Anybody can copy a public disclosure into their own record. The copy and the original strand must have different subjects in
+// the log.
 func TestCopiedDisclosureHasDifferentSubjectHash(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -100,7 +100,7 @@ func (fx *fixture) agedPassports(count, operations, strands int) (ids []registry
 	return ids
 }
 
-// heapGrowth calls call for each ID, and returns the average growth of the live heap per call, in bytes.
+// heapGrowth runs the given function once for each ID, and returns the average growth of the live heap per call, in bytes.
 func heapGrowth(ids []registry.ID, call func(registry.ID)) int {
 	live := func() int {
 		for range 3 { // pools and finalizers need several cycles to free memory

@@ -16,9 +16,8 @@ import (
 )
 
 // A company caches records in a table, using two resolvers and the algorithm of docs/recipes/customers.py. The test injects
-// outages and lost responses. Each row has a time as of which it is up to date. If the company considers a row usable, the row
-// must match a state that the registries published at that time or later. The SEED environment variable selects the random
-// history.
+// outages and lost responses. Each row has an asOf time, at which it was known to be up to date. Every row that the company would
+// use must match what the registries had published at asOf or later. The SEED environment variable selects the random history.
 func TestChangeFeedKeepsCompanyCacheUpToDate(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -51,7 +50,7 @@ type company struct {
 
 type customerRow struct {
 	record string
-	watch  []string // nil: the row is dirty
+	watch  []string // nil if the row is dirty
 }
 
 // truth is the expected value of a record: what the registries had published at a given time.
@@ -168,8 +167,8 @@ func (c *company) lookUp(r *resolver.Resolver, id registry.ID, after *resolver.C
 	return c.text(found), found.Watch
 }
 
-// usable reports whether docs/recipes/customers.py would use the row of id, and returns the time as of which the row is up to
-// date.
+// usable reports whether docs/recipes/customers.py would use the row for id. It also returns the time at which the row was known
+// to be up to date.
 func (c *company) usable(id registry.ID) (asOf wire.Time, _ bool) {
 	now := wire.Time(registry.MillisOf(c.clock()))
 	asOf = now

@@ -41,8 +41,8 @@ func TestLogTailingDoesNotAffectResolverResults(t *testing.T) {
 	})
 }
 
-// useCompressorOutsideBubble initializes the resolver's shared compressor. It creates channels on first use, and they must not
-// belong to a synctest bubble.
+// useCompressorOutsideBubble initializes the resolver's shared compressor. The compressor creates channels on first use, and
+// those channels must not belong to a synctest bubble.
 func useCompressorOutsideBubble(t *testing.T) {
 	outside := newNetwork(t)
 	outside.resolve(outside.newResolver(), outside.xa.createPassport(), noError)
@@ -125,8 +125,8 @@ func (h *followedHistory) runSteps() {
 	}
 }
 
-// check advances the clock past the refresh interval, so that a cached result expires unless the resolver renews it by following
-// the log. It then publishes all logs and calls h.observe.
+// check advances the clock past the refresh interval, publishes all logs and calls h.observe. Advancing the clock expires every
+// cached result that the resolver does not renew from the log.
 func (h *followedHistory) check() {
 	h.advance(resolver.DefaultRefresh)
 	for _, fx := range h.all() {
@@ -190,8 +190,8 @@ func (h *followedHistory) text(found *resolver.Result) string {
 	return string(text)
 }
 
-// awaitFinal advances the clock through a recovery window. It refreshes the cached results an hour before the window ends, so
-// that the resolver does not then refetch them merely because they are old.
+// awaitFinal advances the clock through a recovery window. An hour before the window ends, it refreshes the cached results.
+// Without that refresh, the resolver would refetch them at the end of the window merely because they are old.
 func (h *followedHistory) awaitFinal() {
 	h.check()
 	h.advance(untilFinal - time.Hour)

@@ -16,8 +16,8 @@ import (
 )
 
 // One long-lived resolver caches record histories. After each step of a random history, its results must equal those of a newly
-// created resolver. The new resolvers share one cache, because they need the log entry counts in it to detect a restore or a
-// fork. The SEED environment variable selects the history.
+// created resolver. All the new resolvers share one cache of log entry counts, which they need to detect a restore or a fork. The
+// SEED environment variable selects the history.
 func TestHistoryCacheDoesNotAffectResolverResults(t *testing.T) {
 	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
 		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
@@ -165,7 +165,7 @@ func (h *rememberedHistory) move() {
 	from.mustApply(p.person, from.signTransfer(p.person, to.country))
 	h.check()
 	h.passWindow()
-	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 { // or the resolver never sees the closed record
+	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 { // at least once, so that the resolver sees a closed record
 		h.check()
 	}
 	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(p.person, p.id)))

@@ -130,7 +130,7 @@ func (n *network) newResolver() *resolver.Resolver {
 // noError is the kind to expect from a lookup that succeeds.
 const noError resolver.Kind = ""
 
-// resolve publishes in all countries, resolves p, and expects an error of the kind want.
+// resolve publishes the logs of all countries and resolves p. The argument want is the expected error kind.
 func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (*resolver.Result, *resolver.Error) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -243,7 +243,8 @@ func TestResolverFollowsMoves(t *testing.T) {
 		t.Errorf("first version: got %+v, %v, want seq 0", first, err)
 	}
 
-	// With the country of origin suspended, only a resolver that knows the new home finds the passport.
+	// Suspend the country in which the passport was created. Only a resolver that already knows the new home can still find the
+	// passport.
 	n.setFailure("xa", resolver.Suspended)
 	n.advance(time.Hour)
 	n.resolve(warm, alice, noError)

@@ -66,8 +66,9 @@ func TestCurrentPolicyDecidesWhetherKeyIsRestricted(t *testing.T) {
 	daily := testkit.Key()
 	both := []jws.Multikey{fx.accreditationKey.Public().Multikey(), daily.Public().Multikey()}
 
-	// A service key is restricted only if some accreditation key is not a service key. Here both keys are service keys, so the
-	// daily key is unrestricted. It can sign a policy that restricts the daily key itself, and can resubmit that policy.
+	// Service keys are restricted only if the policy also has an accreditation key that is not a service key. Here both keys are
+	// service keys, so the daily key is unrestricted. It can therefore sign a policy that restricts it, and can resubmit that
+	// policy.
 	fx.mustSucceed(fx.submitPolicy(fx.nextPolicy(both, both...), fx.accreditationKey))
 	restricting := fx.nextPolicy(both, both[1])
 	fx.mustSucceed(fx.submitPolicy(restricting, daily))

@@ -131,8 +131,8 @@ func TestDisclosureIsRetainedWhileRemovalIsReversible(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A recover operation immediately drops the disclosures that only the undone operations referred to. It retains, for a new
-// recovery window, the disclosures that the record had before the undone operations.
+// A recover operation immediately drops the disclosures that only the undone operations referred to. The disclosures that the
+// record had before those operations are retained for a new recovery window.
 func TestDisclosureRetentionAfterRecoverOperation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -166,7 +166,7 @@ func TestDisclosureRetentionAfterRecoverOperation(t *testing.T) {
 	}
 
 	fx.checkIntegrity()
-	fx.now += window - 1000 // more than a window after the removal of a, less than one after the recovery
+	fx.now += window - 1000 // the removal of strand a is older than a window, but the recovery is not
 	fx.mustRecover(p, firstKey, p.head, p.record(a.Digest, b.Digest))
 	fx.wantStrands(p, a)
 	fx.checkIntegrity()
@@ -189,7 +189,7 @@ func TestStrandStaysAcceptedAfterDisclosureIsResubmitted(t *testing.T) {
 
 	fx.wantRefused(registry.NotFound, errorOf(fx.submitAcceptance(o, p.id, d.Digest, false)))
 
-	// The digest alone does not bring the strand back. Its disclosure does.
+	// Listing the digest again does not bring the strand back. Sending the disclosure does.
 	fx.mustUpdate(p, firstKey, p.record(d.Digest))
 	fx.wantStrands(p)
 
@@ -313,8 +313,8 @@ func TestExpiredDisclosuresAreDroppedInSteps(t *testing.T) {
 	fx.checkReplay()
 }
 
-// A weaker key's operation cannot be undone once the strongest key has signed a later one. The store then drops the disclosures
-// that it retained for that undo.
+// The store retains the disclosures that a weaker key removes, in case the removal is undone. Once the strongest key has signed a
+// later operation, the removal is final, and the store drops them.
 func TestDisclosureIsDeletedWhenRemovalBecomesFinal(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -134,7 +134,7 @@ func TestIncrementalErasureScrub(t *testing.T) {
 			secrets := s.write(erased, "secret")
 			kept := s.write(12_000, "stays")
 
-			reader := s.snapshot() // makes compactions keep the erased values
+			reader := s.snapshot() // while this snapshot is open, compactions keep the erased values
 			s.erase(secrets)
 			s.write(1000, "stays")
 			synctest.Wait()

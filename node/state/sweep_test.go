@@ -18,8 +18,8 @@ import (
 
 // These tests cover the sweep, which deletes expired disclosures, a bounded number per Raft entry.
 
-// backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. Its strand field is the last
-// disclosure in the sweep queue. That strand was in the holder's record. The provider accepted it, withdrew the acceptance, and
+// backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. The field strand holds the last
+// disclosure in the sweep queue. Before the holder removed that strand, the provider accepted it, withdrew the acceptance, and
 // accepted it again.
 type backlog struct {
 	*fixture
@@ -113,8 +113,8 @@ func fixedKey(name string) jws.PrivateKey {
 	return testkit.SeededKey(seed[:])
 }
 
-// A disclosure is resent while it is queued for the sweep. Its strand must return unchanged: accepted, and with its acceptance
-// count. Otherwise a log entry would repeat a sequence number, and a row would be overwritten.
+// A disclosure is resent while it is queued for the sweep. Its strand must come back still accepted, and with the same acceptance
+// count. If the count were lost, a log entry would repeat a sequence number, and a row would be overwritten.
 func TestStrandStaysAcceptedIfResubmittedBeforeCleanup(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, MaxClusterVersion)
@@ -249,7 +249,7 @@ func TestLongerRecoveryWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	}
 }
 
-// Open fails if the log does not end at the position that the counters record. Otherwise new entries would overwrite old ones.
+// Open fails if the log does not end at the position stored in the counters, because new entries would then overwrite old ones.
 func TestOpenFailsIfLogLengthDiffersFromCounters(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

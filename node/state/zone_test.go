@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// zoneVersion returns a zone version whose two hashes each consist of digit repeated 64 times.
+// zoneVersion returns a zone version. Each of its two hashes is the given digit, repeated 64 times.
 func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 	sum := strings.Repeat(digit, 64)
 	return registry.ZoneVersion{

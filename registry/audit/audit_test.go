@@ -58,7 +58,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	type R = *rogue.Registry
 	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
 
-	// erase deactivates Alice's passport, and erases it after the given time. The rules require 72 hours.
+	// The erase helper deactivates Alice's passport, and erases it after the given time. The rules require 72 hours.
 	erase := func(r R, after time.Duration) {
 		r.DeactivateAlice()
 		r.Skew += after
@@ -214,8 +214,8 @@ func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	wantViolation(t, r, ruleEvidence(view, foreignPolicy...), "")
 }
 
-// For each pair of sizes m <= n, Compare accepts the log's own first m leaves as a prefix of its first n. Given the first m
-// leaves of a different log, it returns valid evidence of a fork.
+// For each pair of sizes m <= n, Compare accepts the log's first m leaves as a prefix of the log's first n leaves. If the m
+// leaves come from a different log, Compare returns valid evidence of a fork.
 func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	t.Parallel()
 	r, other := rogue.New(), rogue.New()

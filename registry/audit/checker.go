@@ -91,8 +91,8 @@ func (c *Checker) addPolicy(l merkle.Leaf) {
 	c.learn(len(c.at.Policies) - 1)
 }
 
-// Policies returns the policies that another Checker needs, through Learn, to reach the same results as c. The result "complete"
-// is false if c does not know the log's newest policy.
+// Policies returns the policies that must be passed to another Checker's Learn, so that it reaches the same results as c. The
+// result "complete" is false if c does not know the log's newest policy.
 func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 	return c.policy, c.learned == len(c.at.Policies)
 }

@@ -17,11 +17,11 @@
 //	rule     1 checkpoint, prefix, policies leaves that break a rule, or a seal with a wrong map root
 //
 // Checkpoints are signed notes. A seal consists of a bundle's "log" and "seal" members (package proof). A prefix is
-// {"size","root","growth"}: the root hash of the last checkpoint's first size leaves, and the consistency proof from that root to
-// the checkpoint, in base64. Policies are encoded like the entries in a bundle.
+// {"size","root","growth"}: a number of leaves, the root hash of the log at that size, and the consistency proof from that root to
+// the last checkpoint, in base64. Policies are encoded like the entries in a bundle.
 //
-// For the "rule" claim, all leaves of the prefix follow the line, 82 bytes each. There is no shorter proof that a map root is
-// wrong, unless the registry cooperates. Leaves are public and identify nobody.
+// For the "rule" claim, all leaves of the prefix follow the JSON line, 82 bytes each. There is no shorter proof that a map root
+// is wrong, unless the registry cooperates. Leaves are public and identify nobody.
 //
 // The "clock" claim is weaker than the others. It relies on the clocks of the witnesses that it names. Also, if a log has not
 // grown since its last checkpoint, anybody can have a witness cosign that checkpoint again later.

@@ -10,13 +10,13 @@ import (
 // covers it.
 type SubjectState struct {
 	changed int64  // registry time of a record's last operation
-	next    uint32 // expected seq: of the next operation for a record, otherwise of the next leaf
+	next    uint32 // expected seq of a record's next operation, or of any other subject's next leaf
 	class   class
 	early   bool // the subject predates the log's first policy
 	leaving bool // the subject's last leaf is a transfer
 }
 
-// SubjectStateSize is the length of an encoded SubjectState: changed 8 ‖ next 4 ‖ class 1 ‖ flags 1.
+// SubjectStateSize is the length of an encoded SubjectState, in bytes: changed (8), next (4), class (1) and flags (1).
 const SubjectStateSize = 14
 
 const (

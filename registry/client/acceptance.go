@@ -67,7 +67,7 @@ func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider regis
 		return result, refusal
 	}
 
-	// If several statements were rejected at the same time, the first uploads the bundle while the others wait.
+	// If several statements were rejected at the same time, one Submit call uploads the bundle while the others wait.
 	if r.uploads.Load() == uploads {
 		defer r.uploads.Add(1)
 		return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), pages)

@@ -99,9 +99,9 @@ func (t *failover) next(err error) (again bool) {
 	return t.broken%len(t.urls) != 0
 }
 
-// combineErrors merges the errors of all nodes into one. errs has a nil entry for each node that was not tried. It prefers an
-// error response from a node, because "no leader" is more informative than "another node is down". Its second choice is a node's
-// failure to respond, because that error is retryable.
+// combineErrors merges the errors of all nodes into one. errs has a nil entry for each node that was not tried. combineErrors
+// prefers an error response from a node, because "no leader" is more informative than "another node is down". The second choice
+// is a node's failure to respond, because that error is retryable.
 func combineErrors(errs []error) error {
 	var told, unheard, foreign, last error
 	for _, err := range errs {

@@ -73,9 +73,9 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 	return proof.Join(joined, page)
 }
 
-// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. It returns the policy's bundle as
-// head, and omits that bundle's first policyFrom entries. Use head.WithPart to build the bundle of ids[i] from parts[i]. Nothing
-// is verified, and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. The result "head" is the policy's
+// bundle, without its first policyFrom entries. Use head.WithPart to build the bundle of ids[i] from parts[i]. Nothing is
+// verified, and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
 //
 // The errors are those common to all reads (see Record).
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {

@@ -61,7 +61,8 @@ func TestCheckConsistency(t *testing.T) {
 		{size: 701, timeline: 1, want: "has shrunk from 701 to 700"},
 		{size: 700, timeline: 2, want: "two checkpoints of size 700"},
 		{size: 300, timeline: 2, want: "has forked: its first 300 entries"},
-		// A tile has 256 hashes. So level 0 has two full tiles and a partial one of 188, and level 1 has two hashes.
+		// A full tile has 256 hashes. With 700 leaves, level 0 has two full tiles and a partial tile of 188 hashes, and level 1
+		// has two hashes.
 		{size: 300, timeline: 1, altered: "/tile/0/001", want: "tiles of the log"},
 		{size: 300, timeline: 1, altered: "/tile/0/002.p/188", want: "tiles of the log"},
 		{size: 300, timeline: 1, altered: "/tile/1/000.p/2", want: "tiles of the log"},

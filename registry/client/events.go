@@ -27,9 +27,9 @@ type Follow struct {
 	// last event that is still in the log, and "why" describes what happened. The caller must discard the later events. Their
 	// replacements are delivered next.
 	//
-	// If Parted is nil, the call instead fails with that error, whose kind is Conflict. The call also fails if none of the events
-	// read are still in the log. In that case After may be another registry's Cursor, and a wrong URL must not make a caller
-	// discard everything.
+	// If Parted is nil, Client.Events instead returns the "why" error, whose kind is Conflict. It also fails if none of the
+	// events read are still in the log. In that case After may be another registry's Cursor, and a wrong URL must not make a
+	// caller discard everything.
 	Parted func(last wire.Cursor, why error)
 }
 
@@ -126,7 +126,7 @@ func (r *reader) event(line []byte) error {
 			e.Position, r.After.Number())
 	}
 
-	if r.Before > 0 && e.Position >= r.Before { // the request's limit excludes skipped seals, so the stream can pass Before
+	if r.Before > 0 && e.Position >= r.Before { // skipped seals do not count towards the limit, so the stream can pass Before
 		return nil
 	}
 
@@ -191,7 +191,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	return ctx.Err()
 }
 
-// partedAt returns the last event that was read and is still in the log, if err names one.
+// partedAt returns the last of the events read so far that is still in the log, if err names that event.
 func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	if err == nil || err.After == "" {
 		return last, false

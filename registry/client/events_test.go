@@ -24,7 +24,8 @@ func TestEventsResumeAfterBrokenConnection(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 
-		// Each response has the two events after the cursor, and then breaks. Five events therefore need three connections.
+		// Each response has the two events after the cursor, and then the connection breaks. Five events therefore need three
+		// connections.
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			from := 0
 			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {

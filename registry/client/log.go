@@ -22,9 +22,9 @@ func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 	return string(a.body), err
 }
 
-// CheckConsistency checks that the verified checkpoint newer extends older, and fetches the few tiles that this takes. The
-// error's kind is Unverifiable if the log has shrunk or forked, or if a tile is wrong. Otherwise it is NotFound, or one of those
-// common to all reads (see Record).
+// CheckConsistency checks that the newer of two verified checkpoints extends the older. It fetches the few tiles that the check
+// needs. The error's kind is Unverifiable if the log has shrunk or forked, or if a tile is wrong. Otherwise it is NotFound, or
+// one of those common to all reads (see Record).
 func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkpoint) error {
 	tiles, err := c.FetchTiles(ctx, newer, func(blank merkle.Tiles) { _ = newer.Extends(older, blank) })
 	if err != nil {

@@ -16,7 +16,8 @@ type writeTries struct {
 	maybeStored atomic.Int32 // attempts that may have stored the write
 }
 
-// begin counts a new attempt. The caller must make the request with the returned context, and pass its error to record.
+// begin counts a new attempt. The caller must make the request with the returned context, and pass the request's error to the
+// returned function.
 func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(error)) {
 	w.all.Add(1)
 	ctx, notSent := outbound.TraceRequestSent(ctx)

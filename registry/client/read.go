@@ -33,8 +33,8 @@ func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error
 	return r, nil
 }
 
-// History fetches one page of a record's operations, with at most limit of them; 0 means the registry's
-// default. The page begins after the operation with seq *after, or with the first one if after is nil.
+// History fetches one page of a record's operations. The page has at most limit operations, or the registry's default number if
+// limit is 0. It begins after the operation whose seq is *after. If that pointer is nil, it begins with the first operation.
 func (c *Client) History(ctx context.Context, id registry.ID, after *uint64, limit int) (wire.History, error) {
 	var h wire.History
 	_, err := c.do(ctx, c.read(wire.HistoryPath(id, after, limit)).expecting(formHistory, maxPage), &h)

@@ -112,8 +112,8 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 }
 
 // policyUntilMove returns the policy to apply to entries up to the passport's next move. The client does not know the policy of a
-// country that the passport has left. It assumes the longest possible recovery window: the time between the transfer and the
-// closing.
+// country that the passport has left. For such a country, it assumes the longest possible recovery window: the time between the
+// transfer and the closing.
 func policyUntilMove(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000

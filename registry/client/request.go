@@ -94,8 +94,8 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 	return nil, c.responseError(r, res, body)
 }
 
-// ping polls a node's liveness endpoint, and calls alive after each success. This keeps a slow write from being hedged: all nodes
-// forward writes to the same leader, so a second request would only add to its load.
+// ping polls a node's liveness endpoint, and calls alive after each success. This keeps a slow write from being hedged. Hedging
+// would not help: all nodes forward writes to the same leader, so a second request would only add to the leader's load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
 	return stall.StartPeriodic(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})

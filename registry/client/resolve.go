@@ -47,8 +47,8 @@ func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.
 	return nil
 }
 
-// maxHeldBytes limits the total size of the results that are buffered behind a line that is being retried. Identifiers beyond the
-// limit are requested again.
+// maxHeldBytes limits the total size of the results that are buffered behind a line that is being retried. Results that do not
+// fit are requested again later.
 const maxHeldBytes = 32 << 20
 
 // resolveBatch is one request of Resolve, with its retries.
@@ -76,8 +76,8 @@ type heldLine struct {
 	retryUntil time.Time        // when the retries of that outage end; zero without an outage, or if the caller has no deadline
 	awaits     registry.ID      // the unreachable provider for which the record is being retried
 
-	// These fields describe the latest response. If that was an error, ResolveLine may still hold the record from an earlier
-	// response.
+	// These fields describe the latest response. If that response was an error, ResolveLine may still hold the record from an
+	// earlier response.
 	lastStatus int
 	retryAfter time.Duration
 }
@@ -91,7 +91,7 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	if _, isStopped := err.(stopped); isStopped {
 		return err
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // results may still be buffered behind an outage if a response stalled
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // if a response stalled, results may still be buffered behind an outage's line
 		return cmp.Or(b.deliver(ctx, false), err)
 	}
 	if !isRetryable(err) || ctx.Err() != nil {
@@ -220,8 +220,8 @@ func retryAfterOf(line wire.ResolveLine) time.Duration {
 
 // unanswered returns the identifiers to request next, and their indexes in b.ids.
 //
-// If several records wait for the same unreachable provider, it returns only the first, as a probe. A resolver counts each of
-// them as a cache miss, so requesting all of them in each round would use up the caller's rate limit.
+// If several records wait for the same unreachable provider, it returns only the first, as a probe. A resolver counts each such
+// record as a cache miss, so requesting them all in each round would use up the caller's rate limit.
 func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	probed := map[registry.ID]bool{}
 	for i := b.delivered; i < len(b.ids); i++ {
@@ -285,7 +285,7 @@ func (b *resolveBatch) receive(ctx context.Context, index int, line heldLine) er
 	before := b.held[index]
 	delete(b.unreachable, before.awaits)
 
-	// If an earlier record lacks only an endpoint, do not replace it with a temporary error.
+	// If an earlier response had the record and lacked only an endpoint, keep that record instead of a temporary error.
 	isTemporary := line.Status == http.StatusTooManyRequests || line.Status == http.StatusServiceUnavailable
 	if before.awaits != "" && isTemporary {
 		line.ResolveLine = before.ResolveLine
@@ -344,7 +344,8 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 }
 
 // pendingRefusal returns an error that summarises the lines being retried. If any lines are rate-limited, the error's RetryAfter
-// comes from those lines. Otherwise the long backoff for an unreachable country would use up their retry time.
+// comes from those lines. Using the long backoff of an unreachable country instead would use up the retry time of the
+// rate-limited lines.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
 	waits := map[int]time.Duration{} // the longest Retry-After, by status
 	for _, line := range b.held {

@@ -12,7 +12,7 @@ import (
 // This file stops retries during a country's outage from using up Resolve's deadline, which the other identifiers need too.
 
 // outageDeadlines holds the retry deadline of each country that has been retried and is still down. A country that stays down
-// therefore gets its retry time only once, and a country that recovers gets new time for its next outage.
+// therefore keeps its first deadline. A country that recovers gets a new deadline at its next outage.
 type outageDeadlines map[registry.Country]time.Time
 
 // deadline returns the retry deadline for a line that has just failed because of an outage in country. It is zero if ctx has no

@@ -41,8 +41,8 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 	return db
 }
 
-// BenchmarkLoad measures how much loading the Merkle log and map adds to a node's startup time. Few of their rows fit in the
-// block cache.
+// BenchmarkLoad measures the time that a node needs at startup to load the Merkle log and map. Few of their rows fit in the block
+// cache.
 func BenchmarkLoad(b *testing.B) {
 	db := newFilledDB(b, testkit.BenchSize(*subjects, 2000))
 	for b.Loop() {

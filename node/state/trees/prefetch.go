@@ -34,7 +34,7 @@ type prefetched struct {
 	next int
 }
 
-// prefetch reads the buckets of m that the leaves in bySubject change. The leaves must be sorted by subject.
+// prefetch reads each bucket of m that contains the subject of a leaf in bySubject. The leaves must be sorted by subject.
 func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetched, error) {
 	buckets := make([]keyRange, len(bySubject))
 	for i, leaf := range bySubject {

@@ -101,7 +101,7 @@ func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 	return errors.Join(err, it.Close())
 }
 
-// checkLink checks one link: its chain, extended by its leaf, must equal the strand's next chain.
+// checkLink checks one link: extending its hash chain by its leaf must give the chain that is stored for the next leaf count.
 func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	damaged := fmt.Errorf("the database is inconsistent: the stored hash chain link %x does not match the Merkle map", key[2:])
 	if len(link) != linkSize || len(key) < 8 {
@@ -114,7 +114,7 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 		return damaged
 	}
 
-	// The next chain is in the following link or, for the strand's last leaf, in the map.
+	// The expected result is stored in the strand's next link or, after the strand's last leaf, in the map.
 	next, _, err := Prove(r, t.Map, leaf.Subject())
 	if err == nil && next.Count > before.Count+1 {
 		next.Chain, err = StrandChainHash(r, leaf.Subject(), before.Count+1)

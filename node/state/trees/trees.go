@@ -22,9 +22,9 @@ type Trees struct {
 	PublishedSize int64
 }
 
-// local is the first byte of every key in this package. It marks the state's node-local rows. The second byte is a capital
-// letter, which no other local row uses. Releases that predate the log leave all local rows out of the state hash, so they can
-// still run on a state that has this package's rows.
+// local is the first byte of every key in this package, and of the state's other node-local keys. This package's keys continue
+// with a capital letter, and the others do not. Releases that predate the Merkle log leave all node-local rows out of the state
+// hash, so they can still run on a state that has this package's rows.
 const local = 'l'
 
 // The second byte of a key identifies the kind of row.
@@ -87,7 +87,7 @@ func Load(r pebble.Reader) (Trees, error) {
 }
 
 // Append returns t extended by leaves, and adds the changed rows to b. The reader r must contain the rows of t, so commit each
-// call's batch before the next call. If one of the leaves is a seal, it extends the log but does not change the map.
+// call's batch before the next call. A seal among the leaves extends the log, but does not change the map.
 func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
@@ -115,7 +115,7 @@ func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, time
 	return next, seal, next.save(b)
 }
 
-// add updates the map and appends leaves to the log. The new map is valid from the log size in the argument "size".
+// add updates the map and appends leaves to the log. The argument "size" is the first log size at which the new map applies.
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
 	bySubject := sortedBySubject(leaves)
 	rows, err := prefetch(r, t.Map, bySubject)
