@@ -334,8 +334,8 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 	}
 }
 
-// The resolver detects a later rollback by the stored number of a record's log entries, so it must store that number before Find
-// returns.
+// The resolver stores how many log entries a record has, and uses that count to detect a later rollback. It must store the count
+// before Find returns.
 func TestBatchLookupSavesRollbackStateBeforeReturning(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))

@@ -85,8 +85,8 @@ func TestChangeFeedPaginationAfterRestart(t *testing.T) {
 	})
 }
 
-// A response that demands a recheck still lists the known changes. Otherwise the caller would notice a key that was removed at
-// the same moment only after rechecking all its results.
+// A response that tells the caller to recheck all its results still lists the known changes. Without that list, if a key was
+// removed at the same moment, the caller would notice only after the whole recheck.
 func TestChangeFeedIncludesChangesWhenRequestingRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
@@ -409,8 +409,8 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 	})
 }
 
-// A new server may start following a country late, because it has no root zone yet. Results that were cached shortly before the
-// following began must still get Watch tokens.
+// A new server may be late to start following a country, because it has no root zone yet. Results that it cached shortly before
+// it started following must still get Watch tokens.
 func TestResultsGetWatchTokensOnceCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value

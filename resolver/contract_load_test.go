@@ -161,7 +161,7 @@ func busySlowRegistry(r *run) {
 	}
 }
 
-// The period of slow responses uses up the retry budget for attempts at other nodes, and too few lookups follow to refill the
+// A period of slow responses uses up the retry budget, which limits attempts at other nodes. Too few lookups follow to refill the
 // budget. The resolver must still fail over when a node hangs.
 func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	t.Parallel()
@@ -298,8 +298,9 @@ func longRetryAfter(r *run) {
 	r.refuseBriefly(pick(r.random, 15, 45, 600, 86400))
 }
 
-// No caller's deadline ends the wait for a long Retry-After: a server runs the circuit breaker's probe in the background, and the
-// library's caller sets no deadline. The resolver must still recover soon after the 429 responses stop.
+// The resolver must recover soon after the 429 responses stop, even if their Retry-After was long. It cannot rely on a caller's
+// deadline to end the wait: a server runs the circuit breaker's probe in the background, and the library's caller sets no
+// deadline.
 func TestLookupsRecoverEarlyDespiteLongRetryAfter(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()

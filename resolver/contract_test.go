@@ -175,8 +175,7 @@ func endedOutage(r *run) {
 	r.wantRecovery(end)
 }
 
-// wantRecovery checks that lookups succeed without retries once the faults have been over for 25 s. The faults stopped at the
-// given time.
+// wantRecovery checks that lookups succeed without retries 25 s after end, the time at which the faults stopped.
 func (r *run) wantRecovery(end time.Time) {
 	r.Helper()
 	time.Sleep(time.Until(end.Add(25 * time.Second)))

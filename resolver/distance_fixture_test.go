@@ -88,8 +88,8 @@ func (d *distant) publish() rogue.Snapshot {
 	return v
 }
 
-// withConsistencyProof serves v like a node of this release, which adds a consistency proof header. A plain View behaves like a
-// node of an earlier release.
+// withConsistencyProof serves v like a node of this release, which adds a consistency proof header. Without this wrapper, v
+// behaves like a node of an earlier release.
 func withConsistencyProof(v rogue.Snapshot) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {
@@ -200,7 +200,8 @@ func (d *distant) wantCost(what string, got cost, roundTrips, requests int) {
 	}
 }
 
-// lookups creates n passports, and returns a step that resolves each. The caller must publish the log first.
+// lookups creates n passports, and returns one step for each, which resolves it. The caller must publish the log before it runs
+// the steps.
 func (d *distant) lookups(n int) (steps []func()) {
 	for range n {
 		key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}

@@ -169,7 +169,7 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 	})
 }
 
-// During an outage, a cached record is served as stale for a day. A cached absence is not.
+// During an outage, a cached record is served as stale for a day. A cached proof of absence is not served as stale.
 func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		f.wantEndpoint(endpoint)
@@ -311,7 +311,8 @@ func TestProofChecksArePerCountry(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
 
-		// Pretend that a second policy was proved. It affects a lookup only if it was proved in the log of that lookup's country.
+		// Pretend that the resolver has verified a second version of the policy. That version affects a lookup only if it was
+		// proved in the log of the lookup's own country.
 		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
 		f.mustResolve(f.Vault)
 		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))

@@ -19,7 +19,7 @@ import (
 
 const longHistory = 2 * minCachedEntries
 
-// newLongFixture returns a fixture whose resolver has proved Alice with longHistory operations.
+// newLongFixture returns a fixture in which Alice's record has longHistory operations. The resolver has already verified them.
 func newLongFixture(t *testing.T) *fixture {
 	t.Parallel()
 	f := newFixture(t, nil)

@@ -177,8 +177,8 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	}
 }
 
-// The outage begins after Alice's update (seq 1) is fetched, and before her provider is. The update stays cached, and
-// her strand is withheld until the node is back.
+// The outage begins after the resolver has fetched Alice's update (seq 1), but before it fetches her provider. The update stays
+// cached, and her strand is withheld until the node is back.
 func TestPassportUpdateIsCachedIfProviderFetchFails(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)

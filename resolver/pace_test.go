@@ -98,8 +98,8 @@ func TestConcurrentPrefetchesAreLimitedOnSlowLink(t *testing.T) {
 			}
 		}
 
-		// Check the median, not the maximum. While the groups are small, the waiting lookups span many of them, so more requests
-		// are in flight.
+		// Check the median, not the maximum. More requests are in flight while the groups are still small, because the waiting
+		// lookups are then spread over many groups.
 		slices.Sort(underWay)
 		if median := underWay[len(underWay)/2]; median < 2 || median > 4 {
 			d.Errorf("got %v groups under way, want mostly 2 to 4", underWay)
@@ -107,7 +107,7 @@ func TestConcurrentPrefetchesAreLimitedOnSlowLink(t *testing.T) {
 	})
 }
 
-// A decompressor returns nothing until it has a whole block, which takes longer than Options.Silence on this link.
+// A decompressor returns nothing until it has a whole block. On this link, a block takes longer than Options.Silence to arrive.
 func TestCompressedPrefetchDoesNotTriggerIdleTimeout(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(200, 5000)

@@ -279,8 +279,7 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 	})
 }
 
-// The trust file requires witnesses one and two, and the auditor. Each case is an invalid substitute for the cosignature
-// of witness two.
+// The trust file requires two witnesses and the auditor. Each case is an invalid substitute for the second witness's cosignature.
 func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)

@@ -85,7 +85,7 @@ func TestStrandIsWithheldIfRestoreLosesProviderChange(t *testing.T) {
 	}
 }
 
-// Only the record whose proved update was lost is refused. Others still resolve.
+// The resolver refuses a record if it has verified an update that the restore then lost. Other records still resolve.
 func TestOnlyRolledBackRecordIsRejectedAfterRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
@@ -116,8 +116,8 @@ func TestLookupSucceedsIfRestoreLosesPolicy(t *testing.T) {
 	})
 }
 
-// A bundle is the raw proof, and cannot withhold a strand. So Bundle fails while the proof shows an acceptance that the resolver
-// knows was withdrawn.
+// A lookup can withhold a strand, but the Bundle method returns the raw proof and cannot. Bundle therefore fails as long as the
+// proof shows an acceptance whose withdrawal the resolver has seen.
 func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true
@@ -182,8 +182,8 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 	})
 }
 
-// Each policy has one accreditation key. The resolver sees three policies, and a restore then loses some. The removed keys are
-// refused until the restored registry has three policies again.
+// Each version of the policy has one accreditation key. The resolver sees three versions, and a restore then loses some of them.
+// The resolver refuses the keys that it saw removed until the restored registry has three versions again.
 func TestAccreditationKeysAfterPolicyRollback(t *testing.T) {
 	t.Parallel()
 	s := newStore(NewMemory(0), false).forCountry(rogue.DefaultCountry, nil)

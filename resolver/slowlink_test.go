@@ -67,7 +67,7 @@ func (l *slowLink) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func gzipped(text []byte) []byte {
 	var out bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&out, gzip.HuffmanOnly) // weak, since a tiny registry's proofs compress unrealistically well
+	w, _ := gzip.NewWriterLevel(&out, gzip.HuffmanOnly) // compress weakly: a tiny registry's proofs would shrink unrealistically
 	w.Write(text)
 	w.Close()
 	return out.Bytes()

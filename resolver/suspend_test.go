@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// These tests run in real time, because synctest's clock has no monotonic reading.
+// These tests run in real time. They need times with a monotonic reading, and synctest's clock provides none.
 
 // newSuspendingFixture returns a fixture whose advance method simulates a suspend of the resolver's machine.
 func newSuspendingFixture(t *testing.T) *fixture {

@@ -56,8 +56,8 @@ func TestLookupSkipsUnresponsiveNodeButWaitsForSlowNodes(t *testing.T) {
 	})
 }
 
-// A record may be created at any moment, so its absence is cached only briefly. A Stamp lets a caller ask whether a
-// result is still current.
+// A record may be created at any moment, so its absence is cached only briefly. A caller uses a Stamp to check whether a result
+// is still current.
 func TestCachedAbsenceExpiresQuickly(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		id := unknownID("xz", 0)

@@ -74,8 +74,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.send(next, r)
 }
 
-// readAtFormerURL reports whether r is a read that failed because the gate has a new URL. Such a read can be retried, but a write
-// cannot, since it may have been stored. In both cases, the next request goes to the new URL.
+// readAtFormerURL reports whether r is a read that failed because the gate has a new URL. Such a read can be retried. A write
+// cannot, since it may have been stored. After a failed read or write, the next request goes to the new URL.
 func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
 	noAnswer := err != nil && grant.ReasonOf(err) == ""
 	notFound := err == nil && answer.StatusCode == http.StatusNotFound

@@ -104,8 +104,8 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 	return record, err
 }
 
-// discover returns the gate that a provider's record names, and the company's session at that gate. It caches them for the
-// duration that the life function returns.
+// discover returns the gate that a provider's record names, and the company's session at that gate. The callback named life
+// returns how long to cache them.
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {

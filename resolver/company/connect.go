@@ -221,7 +221,7 @@ func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registr
 	return newAccess(c, conn), nil
 }
 
-// follow connects to the grant old, or to its successor if old was replaced.
+// follow connects to the stored grant (old), or to its successor if it was replaced.
 func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*connection, error) {
 	conn, err := c.reconnect(ctx, old.Aud, old.Name, old, verified)
 	return c.followFrom(ctx, old, conn, err)
@@ -262,7 +262,7 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 }
 
 // successor connects to the grant that a gate has reported as a replacement, and checks that it allows the same access as the
-// grant old. The parameter last identifies the replaced grant: either old or one of its successors.
+// stored grant (old). The parameter last identifies the replaced grant: either the stored grant or one of its successors.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))
 	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {
@@ -278,7 +278,7 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}
 	before := old.Permission
-	before.Since = conn.grant.Since // Since may differ: Succeeds has checked that it is not earlier
+	before.Since = conn.grant.Since // the Since fields may differ: Succeeds has checked that the new one is not earlier
 	if !conn.grant.Permission.Equal(before) {
 		return nil, grant.Errorf(FalseSuccessor, "the grant that replaces %s has different actions, classes, purpose or terms",
 			old.Name)

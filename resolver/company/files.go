@@ -20,8 +20,8 @@ func needsNewToken(err error) bool {
 	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
 }
 
-// stateFor returns a state with a valid access token, and the path under which the grant lists location, one of the Locations.
-// The parameter refused is passed on to Access.current.
+// stateFor returns a state with a valid access token, and the grant's path for location, which is one of the Locations. The
+// parameter refused is passed on to Access.current.
 func (a *Access) stateFor(ctx context.Context, location string, refused *state) (*state, string, error) {
 	s, err := a.current(ctx, refused)
 	if err != nil {
@@ -34,8 +34,8 @@ func (a *Access) stateFor(ctx context.Context, location string, refused *state) 
 	return s, path, nil
 }
 
-// retrying calls the function do with the session and the path under which the grant lists location. It retries once if a new
-// token or a new gate URL may help.
+// retrying runs the callback with the session and the grant's path for location. It retries once if a new token or a new gate URL
+// may help.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {

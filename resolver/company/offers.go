@@ -53,7 +53,8 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 //
 // The error's reason is WrongAnswer, OfferEnded, or a reason from Resume. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
-	// An offer has no request, so check the response against an empty one. This rejects a response with a state parameter.
+	// A response to an offer has no matching grant.Request, so check it against an empty request. That rejects any response with
+	// a "state" parameter.
 	provider, name, err := readAnswer(new(grant.Request), answer)
 	if err != nil {
 		return nil, nil, err

@@ -40,7 +40,7 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	var late error // an error after the first receipt; hidden from atGate, whose retry would yield duplicates
+	var late error // an error after the first receipt; not returned to atGate, which would retry and yield duplicates
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
 		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {

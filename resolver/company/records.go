@@ -178,7 +178,7 @@ type listedFile struct {
 
 // recordFiles lists the shape's record files for the months m, sorted by name and therefore by month.
 func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []string, m Months) (files []listedFile, _ error) {
-	m.From = max(m.From, a.Grant().Since) // Since is the first month that the grant covers
+	m.From = max(m.From, a.Grant().Since) // the field Since is the grant's first month
 	if !sh.Dated {
 		m = Months{}
 	}
@@ -243,5 +243,5 @@ var whileRateLimited = retry.Policy{For: retry.Forever, First: 100 * time.Millis
 	if !ok || refusal.Reason != vault.RateLimited {
 		return false, 0
 	}
-	return true, min(refusal.RetryAfter, time.Minute) // a proxy's Retry-After can be years
+	return true, min(refusal.RetryAfter, time.Minute) // a proxy may set Retry-After to years
 }}

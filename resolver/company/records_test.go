@@ -175,7 +175,7 @@ func TestReadingAllRecordsCountsAsOneAccess(t *testing.T) {
 	s.wantReason(grant.TooFrequent, errOf(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 	s.wantRecords(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
-	// A grant that names no shapes and no first month allows reading all months, but not appending records.
+	// If a grant names no shapes and no first month, the company can read all months, but cannot append records.
 	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) {
 		c.Shapes = nil
 		c.Since = ""

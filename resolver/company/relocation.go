@@ -35,8 +35,8 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 
-	// Between rechecks, use only the cache. Otherwise an unresponsive registry would delay every request for a missing
-	// file.
+	// Between rechecks, use only the cache. Even a 404 for a missing file leads to this lookup, so an unresponsive registry would
+	// otherwise delay every such request.
 	query := resolver.Query{RecordOnly: true, Fresh: c.takeRecheck(provider)}
 	if !query.Fresh {
 		query.Miss = func(registry.Country) error { return resolver.Unreachable }
@@ -63,8 +63,8 @@ func (c *Company) takeRecheck(provider registry.ID) bool {
 	return c.rechecked.CompareAndSwap(provider, last, now)
 }
 
-// atGate calls the function do with a provider's gate. If the call fails and the gate has moved to a new URL, atGate retries
-// once. The gate's metadata is cached for the duration that the life function returns.
+// atGate runs a callback with a provider's gate. If the callback fails and the gate has moved to a new URL, atGate retries once.
+// The function named life returns how long to cache the gate's metadata.
 func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration,
 	do func(discovered) error) error {
 	for attempt := 1; ; attempt++ {
@@ -86,8 +86,8 @@ func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*v
 	}
 }
 
-// checkRelocation reports whether the gate has a new URL. Call it after a request that used s has failed. If it returns true, the
-// next Access.current reconnects. If ctx has expired, the check is deferred to the next request.
+// checkRelocation reports whether the gate has a new URL. Call it after a request that used s has failed. If the URL has changed,
+// the next Access.current reconnects. If ctx has expired, the check is deferred to the next request.
 func (a *Access) checkRelocation(ctx context.Context, s *state) bool {
 	relocated := a.company.relocated(ctx, s.grant.Aud, s.session.Gate.Issuer)
 	s.suspect.Store(relocated || ctx.Err() != nil)

@@ -94,7 +94,7 @@ func TestOnlyOneReadWaitsForHungRegistry(t *testing.T) {
 	})
 }
 
-// silenceable is a transport whose requests hang while silent is set.
+// silenceable is a transport whose requests hang as long as its "silent" field is true.
 type silenceable struct {
 	next   http.RoundTripper
 	silent atomic.Bool

@@ -39,13 +39,13 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 	return r, nil
 }
 
-// Accept handles the wallet's response to a request. answer is the query string that the browser sent to the redirect URI. Accept
-// fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Access.Link returns the
-// requested identity attestations.
+// Accept handles the wallet's response to a request. The parameter answer is the query string that the browser sent to the
+// redirect URI. Accept fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and
+// Access.Link returns the requested identity attestations.
 //
-// Take request from that browser's session, by its cookie, and then remove it from the session. Never look it up by a value in
-// answer: an attacker could make a victim open the attacker's response URL, and so attach a foreign grant to the victim's
-// account.
+// Take the request from that browser's session, by its cookie, and then remove it from the session. Never look up the request by
+// a value in the query string: an attacker could make a victim open the attacker's response URL, and so attach a foreign grant to
+// the victim's account.
 //
 // The error's reason is Denied if the person declined, WrongAnswer, or a reason from Resume or VerifyLinks. It is grant.Replaced
 // if the holder has already replaced the grant. The replacement cannot be tied to this request, so send a new request.

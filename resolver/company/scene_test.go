@@ -78,7 +78,7 @@ func (s *scene) approval() grant.Content {
 
 func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
 
-// accept calls Company.Accept with the redirect by which a wallet would deliver g.
+// accept calls Company.Accept with the redirect that a wallet would send to deliver the grant g.
 func (s *scene) accept(g *grant.Grant) (*company.Access, error) {
 	return s.company.Accept(s.Context(), s.request, query(s.request.Approved(g)))
 }
@@ -88,8 +88,8 @@ func (s *scene) newAccess() *company.Access {
 	return rogue.Must(s.accept(s.alice.GiveGrant(s.vault, s.approval())))
 }
 
-// replace creates and returns a successor of the grant old. It stores the successor at the vault "to", and marks old as replaced
-// at the vault "from".
+// replace creates and returns a successor of the given grant. It stores the successor at the vault "to", and marks the given
+// grant as replaced at the vault "from".
 func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
 	c := old.Successor(s.Now())
 	c.Aud = to.ID

@@ -54,9 +54,9 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 		return nil, err
 	}
 
-	// Check the request again, against the company's current record. The request was valid when it was signed, so an Invalid
-	// error is reported as an expiry. This lookup is not linearizable: if it were, one unpublished change to the company's record
-	// would block all sign-ins to the company.
+	// Check the request again, against the company's current record. The request was valid when it was signed, so if it is
+	// Invalid now, report it as expired. This lookup is not linearizable: if it were, one unpublished change to the company's
+	// record would block all sign-ins to the company.
 	self := resolver.Party(c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)

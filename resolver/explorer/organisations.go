@@ -24,8 +24,8 @@ const (
 	perCountry   = 6 // rows per country in a search of all countries
 	proofsAtOnce = 4
 
-	// rowCost is the rate-limit cost of verifying one result row, as a fraction of a request. A row costs less than an identifier
-	// lookup because rows are few and mostly cached, whereas a visitor can make up any number of identifiers.
+	// rowCost is the rate-limit cost of verifying one result row, as a fraction of a request. Rows are cheap because they are few
+	// and mostly cached. An identifier lookup costs more, because a visitor can make up any number of identifiers.
 	rowCost = 0.1
 
 	scanTime = 2 * time.Second // time limit of a scan, applied only after the first page

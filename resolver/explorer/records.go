@@ -74,7 +74,7 @@ var (
 
 var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4})`)
 
-// lookUp returns the page that shows a record or its absence, with details of the proof. The parameter before selects a page of
+// lookUp returns the page that shows a record or its absence, with details of the proof. The "before" argument selects a page of
 // the record's history. If fresh is true, lookUp bypasses the resolver's cache.
 func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
 	r, err := e.current(ctx, id, resolver.Query{Miss: e.chargeRequest, Fresh: fresh})
@@ -148,8 +148,8 @@ func (e *Explorer) baseURL(ctx context.Context, home registry.Country) string {
 	return ".."
 }
 
-// providerNames returns the names of the strands' providers. Anybody can register any name, so it omits providers whose
-// accreditation is not verified.
+// providerNames returns the names of the strands' providers. It omits providers whose accreditation is not verified, because
+// anybody can register any name.
 func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[registry.ID]string {
 	found := make([]*resolver.Result, len(strands))
 	asked := map[registry.ID]bool{}

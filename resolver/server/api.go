@@ -173,7 +173,7 @@ func (p *resolverRecords) View(r *http.Request, w lookup.Query) (*view.Record, e
 	return batchLookups{records: p}.View(r, w)
 }
 
-// batchLookups is the state that the lookups of one batch share. For a single lookup, only records is set.
+// batchLookups is the state that the lookups of one batch share. For a single lookup, only the "records" field is set.
 type batchLookups struct {
 	records *resolverRecords
 	batch   *resolver.Batch  // can be nil
@@ -182,7 +182,7 @@ type batchLookups struct {
 
 func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	p := b.records
-	stamp := new(resolver.Stamp) // Find records the result's dependencies here, so that Current can detect a change
+	stamp := new(resolver.Stamp) // filled with the result's dependencies, so that Resolver.Current can detect a change
 	q := p.query(r, w, stamp)
 	q.Batch = b.batch
 	q.After = b.after
@@ -204,7 +204,7 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 		return nil, resolverRefusal(w.ID, p.withLimit(err, began))
 	}
 	if w.KeysOnly {
-		found.Strands = nil // otherwise a strand with a foreign provider would make the response incomplete
+		found.Strands = nil // if they were kept, a strand with a foreign provider would make the response incomplete
 	}
 	if w.HidesStaleness {
 		if err := p.dropOutdated(found, w.NoMetadata); err != nil {
@@ -253,8 +253,8 @@ func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit extends a timeout error's message with the name and value of the setting that caused the timeout. The parameter began
-// is the lookup's start time.
+// withLimit extends a timeout error's message with the name and value of the setting that caused the timeout. The time argument
+// is when the lookup started.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {

@@ -130,7 +130,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 		line := &b.lines[i]
 		w.WithoutDeadline(func() {
 			<-line.done
-			if line.text == nil { // not buffered, so look it up again; the cached record is current unless the first lookup failed
+			if line.text == nil { // the line was not buffered: look it up again, usually from the cache
 				alone := *b.lookups
 				alone.batch = nil
 				out = b.AppendLine(out, b.IDs[i], alone)
@@ -146,7 +146,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 			continue
 		}
 		if ctx.Err() != nil || w.Write(out) != nil {
-			return ctx.Err() // nil if only the write has failed: the client has disconnected
+			return ctx.Err() // may be nil after a failed write, which means that the client has disconnected
 		}
 		out = out[:0]
 

@@ -45,7 +45,7 @@ func writeJSON(w http.ResponseWriter, body any) {
 }
 
 // sparseList is a fake node whose organisation list has pages 0 to 4. All pages are empty, except that page 2 lists the vault.
-// Requests fail from the page failsAt onwards.
+// Requests fail for page number failsAt and all later pages.
 func sparseList(r *rogue.Registry, failsAt int) http.HandlerFunc {
 	view := r.Seal()
 	return func(w http.ResponseWriter, request *http.Request) {

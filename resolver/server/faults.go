@@ -22,8 +22,8 @@ import (
 const damageAdvice = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
 	"a log that is rolled back, but forgets what it has proved of each record"
 
-// filesCheckedFor is how long the result of checkFiles is cached. Without that, anyone could cause disk reads through /readyz,
-// which has no rate limit.
+// filesCheckedFor is how long the result of checkFiles is cached. Without this cache, anyone could cause disk reads through
+// /readyz, which has no rate limit.
 const filesCheckedFor = time.Second
 
 // faults holds the known faults of a store. It is safe for concurrent use.

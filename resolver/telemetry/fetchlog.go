@@ -47,8 +47,8 @@ type outage struct {
 	logged   bool
 }
 
-// NewFetchLogger returns a FetchLogger, and registers its metrics. The parameter cache is the directory in which the resolver keeps its
-// evidence.
+// NewFetchLogger returns a FetchLogger, and registers its metrics. The resolver.Dir argument is the directory in which the
+// resolver keeps its evidence.
 func NewFetchLogger(log *slog.Logger, cache resolver.Dir, metrics prometheus.Registerer) *FetchLogger {
 	l := &FetchLogger{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
 	l.counts = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// remembered is how long the warning about an unknown log lasts after the latest lookup. The value exceeds the resolver's longest
-// backoff.
+// remembered is the time for which the warning about an unknown log stays active after the latest lookup. It exceeds the
+// resolver's longest backoff.
 const remembered = 15 * time.Minute
 
 // unknownLog records that a registry has responded from a log that the trust file does not list.
@@ -20,8 +20,8 @@ type unknownLog struct {
 	seen    time.Time
 }
 
-// Observe detects that the trust file lacks a registry's current log. Use it as resolver.Options.OnFetch, because the resolver's
-// callers may get cached responses, and so never notice that the file is outdated.
+// Observe detects that the trust file lacks a registry's current log. Use it as resolver.Options.OnFetch. Checking the results of
+// lookups is not enough: callers may get cached responses, and so never notice that the file is outdated.
 func (f *File) Observe(country registry.Country, failure *resolver.Error) {
 	switch {
 	case failure == nil || failure.Kind == resolver.Absent:

@@ -28,8 +28,8 @@ type content struct {
 // NodeURLsFunc returns the node URLs to pass to resolver.Pinned for a parsed trust file.
 type NodeURLsFunc func(*proof.Trust) []string
 
-// Open reads the trust file at path. An empty path is treated as a file that lists no logs. Pass a nil NodeURLsFunc if the node URLs
-// come from a root zone.
+// Open reads the trust file at path. An empty path is treated as a file that lists no logs. Pass a nil NodeURLsFunc if the node
+// URLs come from a root zone.
 func Open(path string, nodes NodeURLsFunc) (*File, error) {
 	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
 	if err != nil {

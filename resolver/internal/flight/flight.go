@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Runner owns the goroutines on which flights run, and cancels them on Close.
+// Runner owns the goroutines that run flights. Close cancels their work.
 type Runner struct {
 	life context.Context
 	end  context.CancelFunc

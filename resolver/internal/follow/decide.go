@@ -1,6 +1,6 @@
 package follow
 
-// ChangeSummary summarises a Table's entries for a set of subjects, as input to Decide. Leaf positions start at 0.
+// ChangeSummary summarises a LastChangeTable for a set of subjects, as input to DecideIfChanged. Leaf positions start at 0.
 type ChangeSummary struct {
 	From, To int64 // the table has read all leaves in [From, To)
 
@@ -12,7 +12,7 @@ type ChangeSummary struct {
 // Verdict reports whether a response's subjects have changed since the response was proved.
 type Verdict int
 
-// The results of Decide. Only Unchanged extends a cached response's TTL.
+// The results of DecideIfChanged. Only Unchanged extends a cached response's TTL.
 const (
 	Unknown            Verdict = iota // the log cannot show whether the response is current
 	NeedsEarlierLeaves                // the leaves before ChangeSummary.From must be read first
@@ -20,7 +20,7 @@ const (
 	Changed
 )
 
-// DecideIfChanged reports whether a cached response is still current. provedAt is the size of the same log when the response was proved.
+// DecideIfChanged reports whether a cached response is still current. provedAt is the log's size when the response was proved.
 func DecideIfChanged(f ChangeSummary, provedAt int64) Verdict {
 	switch {
 	case f.LastChange > provedAt:

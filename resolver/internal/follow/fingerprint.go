@@ -8,10 +8,10 @@ import (
 )
 
 // LogFingerprint is a short digest of a log's content up to some size. It distinguishes the log from a branch that a rollback has
-// abandoned. It is too short to detect a deliberate fork, which is the job of witnesses.
+// abandoned. It is too short to detect a deliberate fork; witnesses detect those.
 //
-// Callers store a Fingerprint inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash, and
-// the time of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their
+// Callers store a LogFingerprint inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash,
+// and the time of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their
 // checkpoint's proof, in milliseconds.
 type LogFingerprint int64
 
@@ -28,7 +28,7 @@ func (f LogFingerprint) UnixSeconds() int64 {
 	return int64(uint32(f))
 }
 
-// Matches reports whether f, from a caller's cursor, agrees with the fingerprint that a Table has for the same log size.
+// Matches reports whether f, from a caller's cursor, agrees with a LastChangeTable's fingerprint for the same log size.
 func (f LogFingerprint) Matches(known LogFingerprint) bool {
 	if f < 0 {
 		return f == known

@@ -5,7 +5,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// VerifiedRange is a sequence of verified leaves. Only Verify creates one, so no unverified leaf can enter a Table.
+// VerifiedRange is a sequence of verified leaves. Only Verify creates one, so no unverified leaf can enter a LastChangeTable.
 type VerifiedRange struct {
 	leaves       []merkle.Leaf
 	fingerprints []LogFingerprint // the log's fingerprint after each leaf

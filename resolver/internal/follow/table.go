@@ -20,13 +20,13 @@ type LastChangeTable struct {
 	leaves   []leafRow          // leaves[i] is the leaf at position from+i
 }
 
-// leafRow is the part of a leaf that a Table stores.
+// leafRow is the part of a leaf that a LastChangeTable stores.
 type leafRow struct {
 	subject     ShortKey
 	fingerprint LogFingerprint // fingerprint of the log that ends with this leaf
 }
 
-// NewLastChangeTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
+// NewLastChangeTable returns a table that covers at most capacity leaves. When the table is full, it drops the oldest quarter.
 func NewLastChangeTable(capacity int64) *LastChangeTable {
 	return &LastChangeTable{capacity: capacity, changes: map[ShortKey]int64{}}
 }

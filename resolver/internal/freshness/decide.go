@@ -39,7 +39,7 @@ type ZoneStatus int
 const (
 	ConflictingZone ZoneStatus = iota // the two versions contradict each other
 	NewerZone
-	SameOrOlderZone // the registry's is the same or older, or there is no root zone
+	SameOrOlderZone // the registry's version is the same or older, or there is no root zone
 )
 
 // Facts describe one cached response, and what the resolver has learnt since fetching it. The zero Facts yield Fetch.
@@ -106,7 +106,7 @@ func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
 	return verdict, until
 }
 
-// expiry returns the first moment at which f.Fetched is ttl old, or f.Sealed is older than maxAge.
+// expiry returns the first moment at which the age of f.Fetched reaches ttl, or the age of f.Sealed exceeds maxAge.
 func (f Facts) expiry(ttl, maxAge time.Duration) time.Time {
 	sealExpires := f.Sealed.Add(maxAge.Truncate(time.Millisecond) + time.Millisecond)
 	return f.Fetched.Add(min(ttl, sealExpires.Sub(f.Fetched)))

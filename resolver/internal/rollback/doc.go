@@ -16,13 +16,14 @@
 //  4. The signatures, the quorum, the Merkle proofs and the record's history are valid: proof.Verify.
 //  5. The checkpoint is consistent with the largest one seen before: audit.CompareSeals, and a consistency proof.
 //  6. The first checkpoint seen from a log agrees with the witnesses' checkpoints, and enough witnesses responded:
-//     [EnoughWitnessesResponded]. If they responded before the node did, they had reached its checkpoint: [HaveWitnessesCaughtUp].
+//     [EnoughWitnessesResponded]. Witnesses that responded before the node did had already reached the node's checkpoint:
+//     [HaveWitnessesCaughtUp].
 //  7. No restore has replaced the log: [CurrentLog.Next].
 //  8. No subject has fewer entries than before: [HighWaterMark.Merge]. Any change that a restore lost was signed again:
 //     [Decide], [OutstandingRepairs].
 //  9. No status is signed by an accreditation key that a lost policy has removed: [RemovedKeys.IsLastStatusSignedByRemovedKey].
 //  10. The seal is recent: [IsRecent].
-//  11. A moved passport's history continues its histories in the countries that it has left: [History.ContinuityWith].
+//  11. A moved passport's history continues its histories in the countries that it has left: [MoveHistory.ContinuityWith].
 //
 // Package freshness decides how long an accepted response may be served from the cache.
 package rollback

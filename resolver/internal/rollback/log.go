@@ -73,7 +73,7 @@ type CurrentLog struct {
 }
 
 // Next returns the current log after a proof against the checkpoint c. It returns false if a restore has replaced c's log. Such a
-// proof must be rejected, or a registry could continue both logs. Pass stillTrusted if the trust file still lists the log l.
+// proof must be rejected, or a registry could continue both logs. stillTrusted says whether the trust file still lists l's log.
 func (l CurrentLog) Next(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {

@@ -28,7 +28,7 @@ func (a MoveHistory) purged() bool { return a.Head == "" }
 // Continuity describes whether a passport's history continues the history that a source registry closed.
 type Continuity int
 
-// The results of History.ContinuityWith.
+// The results of MoveHistory.ContinuityWith.
 const (
 	Continues          Continuity = iota
 	DifferentMoveStage            // the histories show different stages of the move: one country may be lagging
@@ -64,7 +64,7 @@ func (a MoveHistory) continuesRepeated(source MoveHistory) bool {
 // the backup contains the transfer but not its closing. The restored leader closes the transfer before it starts the new
 // timeline, so ClosedIn still names the old timeline.
 //
-// An operation's ID commits to all earlier operations. If a.Transfers has the source's head, this history therefore contains
+// An operation's ID commits to all earlier operations. If a.Transfers includes source.Head, this history therefore contains
 // everything that the holder signed in the source's history.
 func (a MoveHistory) continuesReclosed(source MoveHistory) bool {
 	closedIn, livedThere := a.ClosedIn[source.Country]
@@ -111,8 +111,8 @@ func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 }
 
 // lacksStay reports whether this history lacks the passport's last stay in a source registry. If the source has purged its
-// history, the resolver's repair.Mark may be from an earlier stay, and would accept a truncated history. So in that case,
-// lacksStay is true only if all stays in the source are missing.
+// history, lacksStay is true only if all stays in the source are missing. The reason is that the resolver's repair.Mark may then
+// be from an earlier stay, and would accept a truncated history.
 func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
@@ -121,8 +121,8 @@ func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// CountLostMoves returns the number of moves, counted from the start of sources, that this history lacks. Moves are missing if a
-// restore has lost the passport's return from those countries.
+// CountLostMoves returns how many moves this history lacks. The lost moves are the first ones in the sources slice. A move is
+// missing if a restore has lost the passport's return from that source.
 func (a MoveHistory) CountLostMoves(sources []MoveHistory) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

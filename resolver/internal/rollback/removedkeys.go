@@ -11,8 +11,8 @@ import (
 // RemovedKeys maps each accreditation key that a country's policies have removed to the time of its removal.
 type RemovedKeys map[jws.Multikey]registry.Millis
 
-// IsLastStatusSignedByRemovedKey reports whether the last accreditation status in entries was signed by a removed key, and logged after that
-// key's removal. Statuses from before the removal stay valid, as they did under the policy that the restore lost.
+// IsLastStatusSignedByRemovedKey reports whether the last accreditation status in entries was signed by a removed key, and logged
+// after that key's removal. Statuses from before the removal stay valid, as they did under the policy that the restore lost.
 func (r RemovedKeys) IsLastStatusSignedByRemovedKey(entries []proof.Entry) bool {
 	for _, e := range slices.Backward(entries) {
 		if status, err := registry.ReplayStatus([]byte(e.JWS)); err == nil {
@@ -23,8 +23,8 @@ func (r RemovedKeys) IsLastStatusSignedByRemovedKey(entries []proof.Entry) bool 
 	return false
 }
 
-// ApplyPolicies updates r from a sequence of policies. A key enters r when a policy removes it, and leaves r when a policy lists
-// it again. The parameter listed holds the accreditation keys before the first policy.
+// ApplyPolicies updates r from a sequence of policies. It adds a key when a policy removes that key, and deletes the key when a
+// policy lists it again. The "listed" argument holds the accreditation keys before the first policy.
 func (r RemovedKeys) ApplyPolicies(listed []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))

@@ -42,7 +42,7 @@ const (
 	Ignore                      // keep the known high-water mark
 	ChangeLost                  // a restore has lost a change
 	NeedsHistory                // fetch the record's history to decide
-	NeedsRepair                 // the history differs: call Unrepaired to decide
+	NeedsRepair                 // the history differs: call OutstandingRepairs to decide
 )
 
 // Decide compares a subject's newly proved state with its known high-water mark, and reports whether a restore between them has
@@ -85,7 +85,7 @@ func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 	return []repair.Mark{*stored}
 }
 
-// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. The parameter abroad is
+// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. The "abroad" argument is
 // the record's mark from the last other country that hosted it, or zero.
 func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {

@@ -107,8 +107,8 @@ func (b *Breaker) IsCountryDown(scope any) bool {
 	return b.scope == scope && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether the next or running probe is likely to fail. Under steady traffic it is, because a probe follows
-// each pause, and so the outage has just been confirmed. After an idle period, the outage may have ended.
+// expectsFailure reports whether the next or running probe is likely to fail. Under steady traffic, a probe follows each pause,
+// so the outage has just been confirmed and failure is likely. After an idle period, the outage may have ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,8 +126,8 @@ func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
 }
 
 // Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its
-// result. When the fetch ends, the caller must call the returned function, after any call to Report. The error is a *Rejection or
-// ctx.Err().
+// result. When the fetch ends, the caller must call the returned function, after any call to Report. The error is a
+// *BreakerRejectionError or ctx.Err().
 func (b *Breaker) Admit(ctx context.Context, scope any, record string) (done func(), _ error) {
 	b.enterScope(scope)
 	for {
@@ -189,8 +189,8 @@ func (b *Breaker) leave(p *probe) {
 		return
 	}
 
-	// A probe can end without a Report. The next probe then starts without a pause, so no rejected fetch shows that traffic is
-	// steady. Record that here instead.
+	// A probe can end without a Report. The next probe then starts without a pause, so no fetch is rejected. Steady traffic is
+	// normally detected from rejections, so update b.rejected here instead.
 	if p != nil && p.began.Sub(b.rejected) <= steadyGap {
 		b.rejected = b.now()
 	}

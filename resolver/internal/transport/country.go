@@ -74,12 +74,13 @@ func (c *Country) ProbeIdleTime(scope any, urls []string) (silent time.Duration,
 	return silent, true
 }
 
-// SilentProbeTimeout is how long a caller waits for a silent probe that is expected to fail. If the outage has just ended, a distant node
-// can respond on a new connection in this time, and a nearby node can respond to the first duplicate request.
+// SilentProbeTimeout is how long a caller waits for a probe that is expected to fail and has received nothing. If the outage has
+// just ended, this is long enough for a distant node to respond on a new connection, and for a nearby node to respond to the
+// first duplicate request.
 const SilentProbeTimeout = shortestStall + 250*time.Millisecond
 
-// WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and these nodes
-// have sent nothing meanwhile.
+// WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and
+// these nodes have sent nothing meanwhile.
 func (c *Country) WithProbeTimeout(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
 	if !c.Breaker.expectsFailure(scope) {
 		return ctx, func() {}

@@ -58,8 +58,8 @@ type flow struct {
 }
 
 // slowMemory is how long a node is still treated as slow after its measured latency has dropped. Duplicate requests bypass the
-// node's longest queue, so the latency drops before that queue has drained. Allowing duplicates beyond the budget so early would
-// refill the shorter queues.
+// node's longest queue, so the latency drops before that queue has drained. If the node counted as fast that early, duplicates
+// could exceed the budget, and would fill the shorter queues again.
 const slowMemory = 30 * time.Second
 
 // isSlow reports whether the average latency is high enough to look like a stall, or has been that high within the last
@@ -149,7 +149,7 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 	switch {
 	case kind == LongPoll && hedges == 0:
 		stall = max(stall, waitingStall)
-	case kind == LongPoll: // two unanswered requests suggest that the node is waiting, as requested
+	case kind == LongPoll: // after two requests without a response, the node is probably long-polling
 		stall = longestStall
 	}
 	if time.Since(progress) < stall+time.Duration(hedges)*stall/2 {

@@ -19,7 +19,7 @@ const (
 // BulkRequestSizer sizes a batch's bulk requests (groups) according to the measured speed of the link to one country.
 type BulkRequestSizer struct {
 	Size      int  // the current maximum number of records in a group
-	Slow      bool // a group exceeded TargetGroupDuration; never reset, since smaller groups are faster anyway
+	Slow      bool // a group exceeded TargetGroupDuration; never reset: smaller groups finish sooner even on a slow link
 	Delivered int  // records that have arrived so far
 
 	largest int
@@ -30,8 +30,8 @@ func NewBulkRequestSizer(largest int) BulkRequestSizer {
 	return BulkRequestSizer{Size: largest, largest: largest}
 }
 
-// Observe adjusts the size of later groups after a bulk request has ended. The parameter records is the number of records that
-// the request delivered, and deliveredBefore is the value of p.Delivered when the request began.
+// Observe adjusts the size of later groups after a bulk request has ended. The first argument is the number of records that the
+// request delivered, and deliveredBefore is the value of p.Delivered when the request began.
 //
 // The concurrent groups on a slow link should together hold as many records as the link delivers in TargetGroupDuration. The
 // link's rate is measured over all groups that arrived during the request. A fast request never reduces the size, because a small

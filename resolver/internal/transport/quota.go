@@ -97,9 +97,9 @@ func (n *Node) hasJustResponded() bool {
 	return time.Since(n.all.lastDone) < limitMemory
 }
 
-// leastLimited returns the index of the preferred node, unless that node is rate-limited. It then picks the node whose rate limit
-// ends first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently: they may be down,
-// and hedging will try them.
+// leastLimited returns the index of the preferred node. If that node is rate-limited, it picks the node whose rate limit ends
+// first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently: they may be down, and
+// hedging will try them.
 func (c *Country) leastLimited(urls []string, preferred int) int {
 	best := preferred
 	if !c.Node(urls[best]).IsRateLimited() {
@@ -116,7 +116,7 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 	return best
 }
 
-// AwaitFailover reports whether a fetch that started at the node first may make another attempt at n. If both nodes are
+// AwaitFailover reports whether a fetch may move on from its first node, and make another attempt at n. If both nodes are
 // rate-limited, the attempt is treated as a retry, so AwaitFailover waits for n's Retry-After and a retry token. Only ctx's
 // deadline bounds that wait.
 func (n *Node) AwaitFailover(ctx context.Context, first *Node) bool {

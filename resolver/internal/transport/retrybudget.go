@@ -13,7 +13,8 @@ const (
 	retryBurst        = 16
 	responsesPerRetry = 10
 
-	// One retry per interval needs no token. If all callers are waiting, that retry detects the end of the rate limit.
+	// One retry per interval needs no token. If all callers are waiting for tokens, this free retry detects the end of the rate
+	// limit.
 	freeRetryEvery = time.Second
 
 	// After this many consecutive successes, the rate limit has probably ended. Each further success then earns a whole
@@ -129,8 +130,8 @@ func (b *retryBudget) earn() {
 	}
 }
 
-// refund returns the token of a retry that was not rate-limited. When a rate limit ends, each round trip therefore
-// releases more of the waiting requests.
+// refund returns the token of a retry that got no 429. The token can then be used again, so when a rate limit ends, each round
+// trip releases more of the waiting requests.
 func (b *retryBudget) refund() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

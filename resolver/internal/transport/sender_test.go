@@ -116,7 +116,7 @@ func TestOnlyNeedlessHedgesConsumeBudget(t *testing.T) {
 	})
 }
 
-// usually returns a node with a history of many responses at this latency.
+// usually builds a Node whose history has many responses at this latency.
 func usually(latency time.Duration) *Node {
 	node := NewCountry(time.Now).Node("a")
 	for range 50 {
