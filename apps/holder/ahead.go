@@ -74,7 +74,7 @@ func (dev *Device) OpenPassportForRequest(ctx context.Context, r *grant.Request)
 	return p, stop, nil
 }
 
-// cachedStrands returns the strands in the wallet directory that the cached proof lists as current.
+// cachedStrands returns the wallet directory's strands that are current according to the cached proof.
 func (dev *Device) cachedStrands() []registry.Disclosure {
 	kept := dev.cachedRecord(dev.Owner.Passport)
 	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file

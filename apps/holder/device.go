@@ -64,7 +64,7 @@ type Device struct {
 	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
 	RevokeOnly bool
 
-	replacesKeys bool // the command is a recovery that removes all other devices, so it may ignore changes lost in a registry restore
+	replacesKeys bool // set for a recovery that removes all other devices, which may ignore changes lost in a registry restore
 }
 
 // Passport is an opened passport. Each component calls only the components listed above it.
@@ -179,8 +179,8 @@ func isLoss(err error) bool {
 	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.PermanentlyLost)
 }
 
-// cachedOperations returns the operations in the cached proof of id, if the given error shows that the registry is unavailable or
-// has lost them. Otherwise it returns nil.
+// cachedOperations returns the operations in the cached proof of id, if cause shows that the registry is unavailable or has lost
+// those operations. Otherwise it returns nil.
 func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {

@@ -125,7 +125,7 @@ func (ed *StrandEditor) keepOthersOpen(ctx context.Context, strand registry.Stra
 // askToAccept warns the holder that a changed strand has no endpoint until its provider accepts it again. It is used for
 // providers that run no gate.
 func (ed *StrandEditor) askToAccept(name string) {
-	d, _ := ed.record.strand(name) // update has just found it
+	d, _ := ed.record.strand(name) // cannot fail: the caller has just updated this strand
 	ed.device.say("WARNING: %v", advice.AcceptanceNeeded.Wrap(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
 		ed.device.Owner.Passport, d.Text))
 }

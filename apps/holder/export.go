@@ -180,7 +180,7 @@ func (ex *Exporter) write(ctx context.Context, e *export, sources []source) (*Ex
 	return made, nil
 }
 
-// addStrand copies a vault folder. Vault failures are recorded in e.gaps. It returns only local errors.
+// addStrand copies a vault folder. It records the vault's failures in e.gaps, and returns only local errors.
 func (ex *Exporter) addStrand(ctx context.Context, e *export, from source) error {
 	s := &copyfile.Strand{Strand: from.Strand}
 	s.ID = from.as

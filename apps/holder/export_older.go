@@ -39,7 +39,7 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	var lack copyfile.MissingData
 	var replaced string // the archive of the older files that the new copy lacks
 	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.CheckResult, error) {
-		older, err := ex.openOlder(e.path) // reopen it, since another export may have finished in the meantime
+		older, err := ex.openOlder(e.path) // open it again: another export may have replaced the file meanwhile
 		if errors.Is(err, fs.ErrNotExist) {
 			return outfile.CheckResult{Existing: outfile.Refuse}, nil
 		}
@@ -125,7 +125,7 @@ func fileKey(s registry.Strand, name string) string {
 const maxNotedDeletions = 5000
 
 // noteDeletion records a file's deletion for the next export, since a vault remembers a deletion for only four days, if at all.
-// It ignores errors: without the note, the export only keeps an older copy unnecessarily.
+// It ignores errors, because the worst result of a missing record is that the export keeps an older copy needlessly.
 func noteDeletion(dev *Device, s registry.Strand, name string) {
 	note, err := readCopyNote(dev.Wallet.Dir)
 	if err != nil || note.Last == nil {

@@ -42,7 +42,7 @@ type Grant struct {
 	renewals []depositNote    // successors that this device has sent to the same vault
 	asked    *string          // first month of data in the approved request; "" for all months; nil if not recorded on this device
 	movable  bool             // another vault would accept a successor
-	receipts []*grant.Receipt // verified and sorted by Seq; until the loaded flag is set, only ending and newly fetched receipts
+	receipts []*grant.Receipt // verified, sorted by Seq; only the ending and newly fetched receipts until g.loaded is set
 	loaded   bool
 	void     []grant.Name // IDs of the receipts from its vault that have invalid signatures
 

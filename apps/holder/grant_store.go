@@ -48,7 +48,7 @@ type endings []*grant.Receipt
 
 func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if dec.PeekKind() != '[' {
-		return json.UnmarshalDecode(dec, new([]string)) // null, or an error
+		return json.UnmarshalDecode(dec, new([]string)) // not an array: accepts null, and fails for anything else
 	}
 	if _, err := dec.ReadToken(); err != nil {
 		return err
@@ -72,7 +72,7 @@ func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return err
 }
 
-// parse parses a grant, and verifies that one of the passport's keys signed it. Otherwise a vault could forge a grant,
+// parse parses a grant, and verifies that one of the passport's keys signed it. Without that check, a vault could forge a grant,
 // and trick the holder into signing its successor. The result may be an unreadable grant (see grant_unreadable.go).
 func (st *grantStore) parse(text string) (*Grant, error) {
 	g, err := grant.Parse(text)

@@ -89,7 +89,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	}
 	ask(others)
 
-	for _, s := range gr.former.undone { // another device may have issued or moved grants there
+	for _, s := range gr.former.undone { // another device may have issued grants at this vault, or moved them to it
 		left = append(left, s.Provider)
 	}
 	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })

@@ -26,8 +26,8 @@ func (gr *Grants) takeEnding(g *Grant, text string) (taken bool) {
 	return taken
 }
 
-// confirmEnds fetches the ending receipts of grants that the vault lists as ended, for example by a company or another
-// device. An unexpired grant without such a receipt becomes Unconfirmed.
+// confirmEnds fetches the ending receipts of grants that the vault lists as ended. A company or another device may have ended
+// them, for example. An unexpired grant without such a receipt becomes Unconfirmed.
 func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants []*Grant) {
 	if grants == nil {
 		return

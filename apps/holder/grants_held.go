@@ -48,7 +48,7 @@ func SummarizeGrants(grants []*Grant) (lines []string) {
 // existingGrantLines lists a company's existing grants, for the prompt about a new grant at this provider.
 func (cs *Consent) existingGrantLines(ctx context.Context, company, provider registry.ID) []string {
 	if !cs.grants.listed[provider] {
-		_ = cs.grants.merge(ctx, provider) // if the vault fails, uploading the new grant reports that later
+		_ = cs.grants.merge(ctx, provider) // if the vault is failing, the upload of the new grant reports it later
 	}
 	held := cs.grants.CachedForCompany(ctx, company)
 	if len(held) == 0 {

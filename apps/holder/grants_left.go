@@ -60,7 +60,7 @@ func (fp *formerFolders) leave(s registry.Strand) error {
 // toEnd reports whether this device must end a grant because the device has moved the grant's strands to another vault.
 func (fp *formerFolders) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
-// behind reports whether a finished move or a recovery has left a grant without any strand. An honest gate then denies all
+// behind reports whether a grant has no strands left, because of a finished move or a recovery. An honest gate then denies all
 // access under the grant.
 func (fp *formerFolders) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
@@ -132,8 +132,8 @@ func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	return err
 }
 
-// beforeReturn ends the old grants on a folder that is about to be added to the passport. Otherwise these grants would work
-// again, because a folder that returns to the passport keeps its path.
+// beforeReturn ends the old grants on a folder that is about to return to the passport. The folder keeps its path, so any grant
+// that is not ended would work again.
 func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if gr.record.has(s) {
 		return nil

@@ -26,7 +26,7 @@ type copier struct {
 	source, target folder
 	guard          func(context.Context) error // fails if another device has moved the strand
 
-	swapped    bool // the passport points to the target, so the holder's changes there must be kept
+	swapped    bool // the passport points to the target, so the holder's changes to the target must be kept
 	onlyCopies bool // before the swap: nothing but a move has written to the target
 	unchanged  bool // after the swap: the source has been frozen since it was compared
 	late       bool // an earlier command did the swap, so a missing copy may be one that the holder deleted
@@ -120,7 +120,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	}
 	for _, f := range files {
 		switch did, err := bring(ctx, f); {
-		case errors.Is(err, errVanished) && !slices.Contains(c.missed, f.Name): // the next listing shows whether it was deleted
+		case errors.Is(err, errVanished) && !slices.Contains(c.missed, f.Name): // the next listing shows if the file was deleted
 			c.missed = append(c.missed, f.Name)
 			changed = true
 		case errors.Is(err, errVanished), c.source.lost(ctx, err, f, files):
@@ -138,8 +138,8 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 }
 
 // safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
-// last pass. Damaged files stay. So does a withheld file that this device has not copied, because an earlier listing may have
-// omitted it, in which case it never reached the target.
+// last pass. Damaged files must stay. A withheld file must stay unless this device has copied it: an earlier listing may have
+// omitted the file, so that it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
 	for _, name := range c.withheld {
@@ -231,8 +231,8 @@ func (c *copier) replacedByHolder(ctx context.Context, f vault.Item, want string
 	if !noted && !c.unchanged {
 		return false, nil
 	}
-	// If the source's upstream omits a file from a listing, the move itself deletes the copy. Finding the copy in the trash then
-	// proves nothing.
+	// If the source's upstream omits a file from a listing, the move itself deletes the target's copy. A copy in the target's
+	// trash therefore does not prove that the holder deleted it.
 	if hasNoTrash(c.source.Session) && (!noted || c.have[f.Name] == nil) {
 		return false, nil
 	}

@@ -134,7 +134,7 @@ func TestMoveRepairsDamagedCopyAfterPassportUpdate(t *testing.T) {
 
 func TestMoveGivesUpIfSourceKeepsChanging(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
-		// guard runs in each pass, after the listing.
+		// The copier calls its guard function in each pass, after the listing.
 		added := 0
 		addFile := func(context.Context) error {
 			added++

@@ -94,7 +94,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 	return true, c.drop(ctx, name)
 }
 
-// copyDeleted overwrites the target's file with a deleted version of the source.
+// copyDeleted overwrites the target's file with a deleted version from the source's trash.
 func (c *copier) copyDeleted(ctx context.Context, d vault.Deleted) error {
 	return c.device.RetryOnTemporaryError(ctx, func() error {
 		answer, err := c.source.GetDeleted(ctx, d.ID)

@@ -21,7 +21,8 @@ type PendingRecoverySheet struct {
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon accepts this sheet even if a registry restore has lost the holder's earlier switch to a different new sheet.
+	// Abandon accepts this sheet even if the holder already switched to another new sheet, and a registry restore lost that
+	// switch.
 	Abandon bool
 
 	paper   sheet.Sheet
@@ -81,8 +82,8 @@ func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	return nil
 }
 
-// checkRepeatsLost does nothing unless a registry restore has lost an earlier sheet replacement. In that case, it accepts only
-// the sheet from the lost replacement, unless n.Abandon is set.
+// checkRepeatsLost handles the case that a registry restore has lost an earlier sheet replacement. It then accepts only the sheet
+// from that replacement. With n.Abandon, it accepts any sheet.
 func (n *PendingRecoverySheet) checkRepeatsLost(rec *record) error {
 	lost := walletdir.StrongestKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {
@@ -135,8 +136,8 @@ func (n *PendingRecoverySheet) confirm(rec *record) (*SheetReplacement, error) {
 		return o.Operation.Record != nil && o.Operation.Record.Entitled(n.multikey())
 	})
 
-	// Compute the passport's FinalAt, but ignore operations after the one that listed the sheet: undoing only those leaves the
-	// sheet in place.
+	// Compute the passport's FinalAt, but ignore the operations after the one that listed the sheet. If only those later
+	// operations are undone, the sheet stays in place.
 	done := &SheetReplacement{File: n.File}
 	var stronger jws.Multikey
 	for _, s := range history.Lineage().Undoable(registry.MillisOf(rec.device.clocks().Server), history.Window()) {
@@ -244,7 +245,7 @@ func draftWithoutLostSheet(rec *record, history *registry.Replay, next *PendingR
 
 	d := wallet.Update(history)
 	d.Record.Rotation = append([]jws.Multikey{next.multikey()}, rotation[rank:]...)
-	inv, _ := walletdir.NewStrandInventory(history, dev.Wallet.Dir) // no strand changes, so a damaged strand file does not matter
+	inv, _ := walletdir.NewStrandInventory(history, dev.Wallet.Dir) // this changes no strand, so a damaged strand file is harmless
 	if err := dev.Preview(inv.PreviewEffects(d.Content)); err != nil {
 		return nil, err
 	}

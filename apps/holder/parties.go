@@ -26,7 +26,7 @@ type parties struct {
 
 	// These fields are set only with Device.RevokeOnly.
 	untimely map[registry.ID]error // why a proof is usable only for revoking
-	unsure   error                 // set if a proof is too old even by its registry's clock; its kind is Unavailable
+	unsure   error                 // an Unavailable error, set if a proof is too old even by the registry's clock
 }
 
 // party returns an organisation's verified record and status. If its registry is unreachable, the result has the record

@@ -25,8 +25,8 @@ type RecoverOptions struct {
 	// Key returns the key to sign with. Its argument lists every rotation key that the passport ever had.
 	Key func(among []jws.Multikey) (jws.PrivateKey, error)
 
-	// Choose decides which of the recent changes to undo. All earlier changes become final. Choose is not called if nothing can
-	// be undone.
+	// Choose decides which of the recent changes to undo. The changes before those become final. Choose is not called if nothing
+	// can be undone.
 	Choose func([]UndoableChange) (UndoChoice, error)
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
@@ -224,8 +224,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	return d, re.device.Preview(inv.PreviewEffects(d.Content))
 }
 
-// keepPresentKeys reuses this device's existing keys instead of new ones, if the record still lists the device. Otherwise the
-// holder would use up one of the passport's five rotation keys each time they undo their own mistake.
+// keepPresentKeys reuses this device's existing keys, if the record still lists the device. With new keys, the holder would use
+// up one of the passport's five rotation keys each time they undo their own mistake.
 func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	if re.device.Owner.Keys.Rotation == "" {
 		return

@@ -26,7 +26,7 @@ func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant
 	}
 }
 
-// renewing reports whether a renewal of g is in flight. It may arrive even after g has ended.
+// renewing reports whether a renewal of g is in flight. A renewal may reach the gate even after g has ended.
 func (st *grantStore) renewing(g *Grant) bool {
 	for range st.renewalsInFlight(g) {
 		return true

@@ -116,8 +116,8 @@ func (rv *GrantRevoker) revokeOne(ctx context.Context, g *Grant) error {
 	})
 }
 
-// endEach calls end for each grant, and stops at the first error. A missing receipt (see IsRevokedWithoutReceipt) does not stop
-// it, since the other grants must end too. Missing receipts are reported only if there is no other error.
+// endEach calls end for each grant, and stops at the first error. It continues after a missing receipt (see
+// IsRevokedWithoutReceipt), since the other grants must end too. Missing receipts are reported only if there is no other error.
 func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	for _, g := range grants {
 		err := end(g)

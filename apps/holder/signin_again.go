@@ -52,7 +52,8 @@ func (cs *Consent) fitting(ask grant.Ask, test func(registry.Strand) bool) (stra
 }
 
 // propose returns the default strands and first month for a sign-in's new grant. It excludes the strands and months that the
-// holder excluded in the last approval. covering is a grant that covers the request but needs a new decision, or nil.
+// holder excluded in the last approval. The "covering" argument is nil, or a grant that covers the request but needs a new
+// decision.
 func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, since string) {
 	all := cs.fitting(r.Ask, func(registry.Strand) bool { return true })
 	last := covering

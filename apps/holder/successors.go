@@ -95,7 +95,7 @@ func (su *GrantReplacer) succeed(ctx context.Context, old *Grant, provider regis
 	return su.replace(ctx, old, c)
 }
 
-// deposit issues a replacement grant like succeed, but does not end the old grant or contact its vault.
+// deposit issues a replacement grant like GrantReplacer.succeed, but does not end the old grant or contact its vault.
 func (su *GrantReplacer) deposit(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
 	c, err := su.moved(ctx, old, provider, paths)
 	if err != nil {

@@ -242,7 +242,7 @@ func (tr *Trash) reopenFolder(ctx context.Context, d registry.Disclosure) error 
 		}
 		tr.device.say("brought back the folder of strand %s at %s", d.Strand.ID, here.vault)
 	}
-	return tr.vaults.awaitReady(ctx, d) // the disclosure makes the folder writable
+	return tr.vaults.awaitReady(ctx, d) // sends the disclosure, which makes the folder writable
 }
 
 // undeleteFolder restores a deleted folder, and adds its strand back to the passport.
@@ -289,7 +289,8 @@ func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashI
 }
 
 // strandOfFolder searches the vaults with an open session for the named folder, and returns its latest disclosure. It trusts a
-// vault's copy of a disclosure only if a signed record lists it. Otherwise a vault could make the strand public.
+// vault's copy of a disclosure only if a signed record lists that disclosure. Without this check, a vault could make the strand
+// public.
 func (tr *Trash) strandOfFolder(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
 	for provider, s := range tr.gates.sessions {
 		held, _ := s.Holder(ctx) // List has already reported an unreachable vault

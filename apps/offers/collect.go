@@ -23,7 +23,7 @@ const DefaultRefreshInterval = 10 * time.Minute
 
 const (
 	// pace is the delay between the starts of two fetches in one country. Fetches run concurrently, so a domain that hangs does
-	// not delay the others. Together with FetchTimeout, pace bounds the number of fetches in flight.
+	// not delay the others. This delay and FetchTimeout together limit the number of fetches in flight.
 	pace = 20 * time.Millisecond
 
 	outage     = time.Hour        // how long the last valid offers stay listed once their refresh is overdue

@@ -246,7 +246,7 @@ func TestCollectorKeepsOfferListUpToDate(t *testing.T) {
 
 		// A suspended company loses its offers in the next round, even while its domain fails.
 		w.set("a.example", serving(503, ""))
-		w.locked(func() { w.suspended = "a.example" }) // the country's list of active companies still includes it
+		w.locked(func() { w.suspended = "a.example" }) // the company is still on the country's active list
 		expect(round, "b")
 
 		// While the registry is down, offers stay until the collector's outage period is over.

@@ -26,9 +26,8 @@ func (w Wish) Expired(today time.Time) bool {
 	return w.Until != "" && w.Until < today.Format(time.DateOnly)
 }
 
-// NewWish parses a wish as the holder typed it. The until argument is empty, a day or a month. A month without a year means its
-// next occurrence. If that argument is empty, text may include the end date: "a bicycle, until March". The error's kind is
-// Invalid.
+// NewWish parses a wish as the holder typed it. The "until" argument is empty, a day or a month. A month without a year means the
+// next such month. If "until" is empty, the text may include the end date: "a bicycle, until March". The error's kind is Invalid.
 func NewWish(text, until string, today time.Time) (Wish, error) {
 	w := Wish{Text: names.Normalize(strings.Join(strings.Fields(text), " "))}
 	if what, when, ok := strings.Cut(w.Text, " until "); ok && until == "" {

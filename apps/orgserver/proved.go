@@ -27,8 +27,8 @@ import (
 // OpenWhenKeyVerified wraps an Opener so that it runs only once the organisation's verified record lists the server's signing
 // key. Until then, requests get status 503.
 //
-// The wrapper also sets Server.Resolver and counts public requests. If rate is positive, it limits each client address to rate
-// requests per second. From the wrapped Opener's AppHooks, it uses only Public, Admin, Run, Close, Checks and Describe.
+// The wrapper also sets Server.Resolver and counts public requests. A positive "rate" limits each client address to that many
+// requests per second. From the wrapped Opener's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and Describe.
 func OpenWhenKeyVerified(open Opener, rate float64) Opener {
 	return (&proved{openRole: open, rate: rate}).open
 }

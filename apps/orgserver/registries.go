@@ -57,8 +57,8 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 	return nil
 }
 
-// checks returns the readiness checks for the cache, the trust file and the root zone. fault is the readiness level to report for
-// a damaged cache (see server.Parts.FaultLevel).
+// checks returns the readiness checks for the cache, the trust file and the root zone. The "fault" argument is the readiness
+// level to report for a damaged cache (see server.Parts.FaultLevel).
 func (r *TrustedRegistries) checks(fault readiness.Level) readiness.List {
 	list := readiness.List{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),

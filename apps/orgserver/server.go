@@ -95,7 +95,7 @@ func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	return &parts, nil
 }
 
-// watch logs each change in readiness until ctx is done. It calls Announce each time that the server becomes ready.
+// watch logs each change in readiness until ctx is done. It calls AnnounceReady each time that the server becomes ready.
 func (s *Server) watch(ctx context.Context) {
 	said := ""
 	ready := false

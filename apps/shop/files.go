@@ -59,7 +59,7 @@ func belongsToRecords(item vault.Item) bool {
 	return ok || strings.HasPrefix(item.Name, "imports/")
 }
 
-// readFile downloads up to maxBytes with a plain GET. client comes from company.Access, and adds the access token.
+// readFile downloads up to maxBytes with a plain GET. The HTTP client comes from company.Access, and adds the access token.
 func readFile(ctx context.Context, client *http.Client, url string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -90,5 +90,5 @@ func addFile(ctx context.Context, access *company.Access, product string, price 
 	if err := add(); !errors.Is(err, grant.Replaced) {
 		return err
 	}
-	return add() // retry: the customer has changed vaults, and access now points to the new vault
+	return add() // retry: the customer has changed vaults, and the Access has followed the move
 }

@@ -261,8 +261,7 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// visitOf finds a visit by the request's cookie, never by a value in the URL. Otherwise an attacker could attach a grant to
-// someone else's visit.
+// visitOf finds a visit by the request's cookie. A value in the URL would let an attacker attach a grant to someone else's visit.
 func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
 
 func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {

@@ -66,9 +66,9 @@ type Rows interface {
 // writes.
 type Reconnector interface {
 	// Generation returns a counter that increases whenever the database server may have changed, so that the gate can check for
-	// lost writes. It increases with each new connection, and when a different server responds behind a connection pooler. It
-	// does so before any read from the new server returns, and before an Update or Snapshot on that server runs its callback.
-	// Calling Generation costs one atomic load.
+	// lost writes. The counter increases with each new connection, and when a different server responds behind a connection
+	// pooler. The increase happens before any read from the new server returns, and before an Update or Snapshot on that server
+	// runs its callback. Calling Generation costs one atomic load.
 	Generation() uint64
 }
 
@@ -91,8 +91,8 @@ type HealthChecker interface {
 type Reader interface {
 	// Get returns ErrNotFound if the row is absent.
 	Get(key string) ([]byte, error)
-	// Scan calls fn for each key with the prefix, in ascending byte order, until fn returns false. Unless the after argument is
-	// empty, Scan skips keys up to and including it. fn may call Get, but must not write.
+	// Scan calls fn for each key with the prefix, in ascending byte order, until fn returns false. If "after" is not empty, Scan
+	// visits only the keys greater than "after". fn may call Get, but must not write.
 	Scan(prefix, after string, fn func(key string, value []byte) bool) error
 }
 
@@ -109,7 +109,7 @@ type Tx interface {
 	Delete(key string) error
 }
 
-// Blobs stores immutable contents under random names that the gate chooses. A name must pass CheckName.
+// Blobs stores immutable contents under random names that the gate chooses. A name must pass CheckBlobName.
 type Blobs interface {
 	// Put stores the content of r, whose size need not be known. On return the blob is either complete and durable, or absent. An
 	// error from r is returned wrapped.
@@ -122,7 +122,7 @@ type Blobs interface {
 	// deleted during the listing. It skips anything that is not a blob.
 	//
 	// With each name, fn receives a position from which to resume. Resuming never skips a later name, but may repeat earlier
-	// ones. The same holds for any prefix of a position. The empty position is the beginning.
+	// ones. It is just as safe to resume from a prefix of the position string. The empty position is the beginning.
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 

@@ -34,15 +34,15 @@ const (
 	testContent = "content"
 )
 
-// How many files the paging test creates. The full test needs one file more than a page of an S3 listing holds.
+// How many files the paging test creates. The full test must exceed one page of an S3 listing by one file.
 const (
 	QuickPagingFiles = 101
 	FullPagingFiles  = 1001
 )
 
-// FilesNeededToTestPaging returns how many files the paging test needs to show that dir is listed completely. If dir's tree has
-// fewer than QuickPagingFiles entries, the quick test is enough, because a server that passes it does not truncate listings that
-// short.
+// FilesNeededToTestPaging returns how many files the paging test must create to show that dir is listed completely. A server that
+// passes the quick test can list QuickPagingFiles entries without truncation. The quick test is therefore enough if dir's tree
+// has fewer entries.
 func (v *Client) FilesNeededToTestPaging(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
@@ -236,7 +236,7 @@ func (t *trial) checkPaging(ctx context.Context, files int) (string, error) {
 	if err := t.makeFolder(ctx, t.dir+"many/"); err != nil {
 		return "", err
 	}
-	if err := t.put(ctx, name(0), "x"); err != nil { // before the concurrent writes, since it may create the folder
+	if err := t.put(ctx, name(0), "x"); err != nil { // write one file alone first, since that may create the folder
 		return "", err
 	}
 

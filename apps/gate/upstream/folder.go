@@ -94,7 +94,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return kindAbsent, nil
 	}
 
-	// Any other status is a failure. If the server only rejects an unusual name, that is the client's error.
+	// Any other status is a failure. It is the client's error if the cause is an unusual name that the server rejects.
 	dir := parent(path)
 	if name := path[len(dir):]; !isPortable(name) && f.refusesName(ctx, resp.StatusCode, dir) {
 		return kindAbsent, errName(name, "refuses")

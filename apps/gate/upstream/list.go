@@ -27,7 +27,6 @@ type Item struct {
 	Modified time.Time
 }
 
-// errListing means that the upstream sent a listing that cannot be parsed.
 var errListing = errors.New("cannot read the upstream server's folder listing")
 
 // errListingType means that a GET of a folder returned neither a JSON-LD listing nor an HTML page.
@@ -103,8 +102,8 @@ func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path s
 	return "", err
 }
 
-// maxSearched is the maximum number of folders that HasFiles lists. With this limit, finishing a small move costs about as much
-// as deleting the whole folder.
+// maxSearched is the maximum number of folders that HasFiles lists. HasFiles runs at the end of a move. The limit keeps the end
+// of a small move about as cheap as deleting the whole folder.
 const maxSearched = 3
 
 // HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder that cannot

@@ -65,8 +65,8 @@ func (v *Client) HasFolder(ctx context.Context, dir string) (bool, error) {
 		return false, err
 	}
 
-	// The open method sends a PROPFIND, and sets f.dav if the folder is found. If it is not, try HEAD, for servers without
-	// WebDAV.
+	// v.open sends a PROPFIND, and sets f.dav if that finds the folder. If f.dav is not set, try HEAD, because the server may not
+	// support WebDAV.
 	const create = false
 	f, err := v.open(ctx, dir, create)
 	if err != nil || f.dav {

@@ -203,7 +203,7 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	if r.header == nil {
 		r.header = http.Header{}
 	}
-	r.header["Accept-Encoding"] = []string{"identity"} // otherwise the transport would request gzip, and decompress it
+	r.header["Accept-Encoding"] = []string{"identity"} // else the transport requests gzip and decompresses the response
 	r.header["User-Agent"] = []string{"dcann-gate"}
 	if credential := v.credential.Value(); credential != "" {
 		r.header["Authorization"] = []string{credential}

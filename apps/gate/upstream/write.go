@@ -174,7 +174,7 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 		return err
 	}
 
-	// Read the body to its EOF, because the last Read may still reject the upload, as for a wrong digest.
+	// Read the body to its EOF, because the last Read may still reject the upload, for example if the digest is wrong.
 	if n, err := io.CopyN(io.Discard, u.Body, 1); n > 0 {
 		return errors.New("the upstream storage server answered before it had the whole file")
 	} else if err != io.EOF {
@@ -263,8 +263,8 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 
 	ctx = context.WithoutCancel(ctx) // a client that disconnects now must not interrupt the write
 	if err := f.write(ctx, r); err != nil {
-		// The server may have kept a partial file, so remove it if this write created it. After a 412 or a 404, the file may have
-		// existed before.
+		// The server may have kept a partial file, so remove the file if this write created it. Keep it after a 412 or a 404,
+		// because it may then have existed before this write.
 		mayHaveExisted := errors.Is(err, errConcurrentWrite) || errors.Is(err, errWriteNotFound)
 		if created && staged == "" && !mayHaveExisted {
 			f.cleanUp(ctx, path)

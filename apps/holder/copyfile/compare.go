@@ -22,8 +22,8 @@ func (l MissingData) worse(other MissingData) MissingData {
 }
 
 // LossComparedTo compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
-// callback deleted reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing strand
-// always counts as a loss, since the holder may have removed it because its vault is gone.
+// "deleted" callback reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing
+// strand always counts as a loss, since the holder may have removed it because its vault is gone.
 func (x *Index) LossComparedTo(older *Index, deleted func(*Strand, File) bool) (lack MissingData) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {

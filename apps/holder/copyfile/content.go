@@ -9,8 +9,8 @@ import (
 	"io"
 )
 
-// Check reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files, and
-// returns their names. For an archive from an older browser wallet, which has no digests, it computes them.
+// Check reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files, and returns
+// their names. An archive from an older browser wallet has no digests, so Check computes them.
 func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ error) {
 	good := s.Files[:0]
 	for _, f := range s.Files {

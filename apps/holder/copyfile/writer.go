@@ -75,7 +75,7 @@ func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	return err
 }
 
-// receive buffers all of content first, because a ZIP writer cannot remove a partly written entry.
+// receive buffers the whole content before it is written, because a ZIP writer cannot remove a partly written entry.
 func (w *Writer) receive(content io.Reader) (io.Reader, error) {
 	w.head.Reset()
 	n, err := w.head.ReadFrom(io.LimitReader(content, inMemory))
@@ -111,7 +111,7 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 
-// Commit finishes the copy, and verifies it by reading it back. It then calls decide, which chooses what happens to an existing
+// Commit finishes the copy, and verifies it by reading it back. The "decide" callback then chooses what happens to an existing
 // file with the same name. Commit returns the results of outfile.Draft.Commit.
 func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.CheckResult, error)) (dated string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {

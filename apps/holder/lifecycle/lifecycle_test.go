@@ -97,7 +97,7 @@ type facts struct {
 	Provider, Company *organisation
 }
 
-// Evaluate derives a grant's status from the facts about its vault, the passport, the provider and the company.
+// EvaluateGrantStatus derives a grant's status from the facts about its vault, the passport, the provider and the company.
 func TestEvaluateGrantStatus(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {

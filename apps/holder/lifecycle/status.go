@@ -23,7 +23,7 @@ const (
 	Unconfirmed = "unconfirmed" // the vault lists the grant as ended, but provides no receipt
 )
 
-// GrantFacts holds the inputs of Evaluate, other than the grant itself.
+// GrantFacts holds the inputs of EvaluateGrantStatus, other than the grant itself.
 type GrantFacts struct {
 	Now     time.Time
 	Held    string      // the unsigned status that the grant's vault reports, or Unknown or Missing
@@ -89,7 +89,8 @@ func status(g *grant.Content, f GrantFacts) string {
 }
 
 // atGate applies the gate's own rule, grant.Check: a grant is live if it allows access to at least one of its strands. If the
-// wallet has no proof for the provider or company, it assumes that they are accredited, because the gate may have one.
+// wallet has no proof for the provider or company, atGate assumes that the party is accredited, because the gate may have a
+// proof.
 func atGate(g grant.Content, f GrantFacts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
@@ -99,7 +100,7 @@ func atGate(g grant.Content, f GrantFacts) string {
 	}
 
 	skipCompany := !g.Open() && f.Company == nil
-	if skipCompany { // skip the company's checks by treating it as an open grant on public strands
+	if skipCompany { // to skip the company's checks, treat g as an open grant on public strands
 		g.Grantee = grant.Grantee{ID: grant.Anyone}
 	} else if !g.Open() {
 		check.Grantee = *f.Company

@@ -20,7 +20,7 @@ func SuccessorExpiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
 type Successor struct {
 	Name    grant.Name
 	Content *grant.Content
-	Status  string // as returned by Evaluate
+	Status  string // as returned by EvaluateGrantStatus
 }
 
 // ReplacementStep is the next action in replacing a grant.
@@ -35,9 +35,9 @@ const (
 	Stop    ReplacementStep = "stop"    // another device made a conflicting change: revoke the old grant, unless it has ended
 )
 
-// NextReplacementStep returns the next step in replacing a grant with a successor whose content is want. end is the receipt that ended the
-// old grant, or nil. successors lists the successors that already exist, from an interrupted attempt or another device. After
-// Done or Stop, revoke the grants that SuccessorsToRevoke returns.
+// NextReplacementStep returns the next step in replacing a grant with a successor whose content is want. The "end" argument is
+// the old grant's ending receipt, or nil. The "successors" argument lists those that already exist, from an interrupted attempt
+// or another device. After Done or Stop, revoke the grants that SuccessorsToRevoke returns.
 func NextReplacementStep(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (ReplacementStep, grant.Name) {
 	if end != nil {
 		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {

@@ -68,7 +68,7 @@ func (s Sheet) line() string {
 	return formatPrefix + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
 
-// Text returns the printable sheet. recovery is the recovery command to print on it. Each note is printed as a # comment.
+// Text returns the printable sheet. The "recovery" argument is the command to print on it. Each note is printed as a # comment.
 func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 	code, err := qr.Encode(s.line(), qr.M)
 	if err != nil {
@@ -200,7 +200,7 @@ func parseTokens(content string) (s Sheet, err error) {
 	return s, nil
 }
 
-// completeWord returns the BIP-39 word that matches typed, or "". The first four letters are enough.
+// completeWord returns the BIP-39 word that matches the typed word, or "". The first four letters are enough.
 func completeWord(typed string) string {
 	for _, word := range bip39.GetWordList() {
 		if word == typed || len(typed) >= 4 && strings.HasPrefix(word, typed) {

@@ -29,7 +29,7 @@ func Read(dir wallet.Dir) ([]offers.Wish, error) {
 	return kept.Wishes, nil
 }
 
-// Edit applies edit to the wishes, and saves and returns the result. A lock file serialises concurrent commands.
+// Edit calls the "edit" callback on the wishes, and saves and returns the result. A lock file serialises concurrent commands.
 func Edit(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]offers.Wish, error) {
 	if err := durable.MakeDir(string(dir), 0o700); err != nil {
 		return nil, err

@@ -141,7 +141,7 @@ func TestOpenRejectsUnusableFile(t *testing.T) {
 	}
 }
 
-// pagesWritten returns how many pages n commits write, each of which changes one row.
+// pagesWritten makes n commits that each change one row, and returns how many pages they wrote.
 func pagesWritten(t *testing.T, s *Store, n int) int64 {
 	before := s.db.Stats()
 	for range n {
@@ -211,8 +211,8 @@ func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 	lastCommit = s.committing.Load().id
 	must(t, s.Close())
 
-	// Reopen with bbolt's default options, like earlier releases. With these, bbolt makes an extra commit if the freelist is
-	// missing.
+	// Reopen with bbolt's default options, as earlier releases do. With those options, bbolt makes an extra commit if the
+	// freelist is missing.
 	closed := s.committing.Load().id
 	db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
 	must(t, err)

@@ -85,7 +85,8 @@ func (s *Store) writeMissingFreelist() {
 // preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache,
 // since bbolt turns readahead off and would wait for the disk at each page. An error means that the file is damaged.
 //
-// A file larger than cacheBytes is neither preloaded nor checked, because it would not stay in the cache. 0 means no limit.
+// A file larger than cacheBytes would not stay in the cache, so it is neither preloaded nor checked. If cacheBytes is 0, there is
+// no limit.
 func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (lacksFreelist bool, _ error) {
 	// Errors from opening the file are ignored: it may be new or in use, and Open will report any real failure.
 	file, err := os.Open(path)
@@ -132,7 +133,7 @@ func isFreelistMissing(file *os.File, tx *bolt.Tx) bool {
 }
 
 // checkPages visits all keys, and returns an error if a page is damaged. Without this check, bbolt would panic on that page while
-// rebuilding the freelist, in its own goroutine where the panic cannot be recovered.
+// rebuilding the freelist. It rebuilds in a separate goroutine, so the caller could not recover from the panic.
 func checkPages(tx *bolt.Tx) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

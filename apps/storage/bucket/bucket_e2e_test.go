@@ -43,7 +43,7 @@ func TestStoreOnRealS3Server(t *testing.T) {
 		other := *s
 		other.bucket = "versioned"
 
-		// No warning at first, and one after versioning is enabled.
+		// Check returns no warning at first, and one warning after versioning is enabled.
 		for want := range 2 {
 			if warnings, err := other.Check(t.Context()); err != nil || len(warnings) != want {
 				t.Errorf("Check: %q, %v, want %d warnings", warnings, err, want)

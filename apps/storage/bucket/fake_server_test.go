@@ -42,8 +42,8 @@ func newFakeGoogleStore(t *testing.T, h http.HandlerFunc) *Store {
 	return s
 }
 
-// acceptUploads returns a handler that accepts uploads with a Content-Length, a correct MD5 and no streaming signature. It adds
-// their sizes to got.
+// acceptUploads returns a handler that accepts uploads with a Content-Length, a correct MD5 and no streaming signature. The
+// handler adds their sizes to the "got" counter.
 func acceptUploads(got *atomic.Int64) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		sum := md5.New()

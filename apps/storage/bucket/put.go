@@ -88,7 +88,7 @@ func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func(
 	return wrapError("write", name, upload.Complete(ctx))
 }
 
-// buffer holds one part at a time, in a temporary file if it has one and otherwise in memory.
+// buffer holds one part at a time, either in a temporary file or in memory.
 type buffer struct {
 	memory []byte
 	file   *os.File
@@ -113,7 +113,7 @@ func (s *Store) takeBuffer() (*buffer, error) {
 	return b, nil
 }
 
-// returnBuffer releases a buffer. sent is true if the upload succeeded.
+// returnBuffer releases a buffer. The "sent" argument is true if the upload succeeded.
 func (s *Store) returnBuffer(b *buffer, sent bool) {
 	switch {
 	case b.file != nil:
