@@ -45,7 +45,7 @@ func ChownToDirOwner(path string) {
 	}
 }
 
-// CopyOwnership gives path the owner and group of the file that it will replace, which from describes.
+// CopyOwnership gives path the owner and group of the file that it will replace. The "from" argument describes that file.
 func CopyOwnership(path string, from fs.FileInfo) error {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -60,8 +60,8 @@ func CopyOwnership(path string, from fs.FileInfo) error {
 	return os.Lchown(path, want.uid, want.gid)
 }
 
-// TryCopyOwnership is like Copy, but takes an open file and changes only what this user is permitted to. It reports whether file ends up
-// with the same group as from.
+// TryCopyOwnership is like CopyOwnership, but takes an open file and changes only what this user is permitted to change. It
+// reports whether the file ends up with the group given in "from".
 func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	want := idsOf(from)
 	if file.Chown(want.uid, want.gid) != nil {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// Check returns an error if version is higher than known, which is the newest format version that this release reads. The what
+// Check returns an error if version is higher than known, which is the newest format version that this release reads. The "what"
 // argument names the data, such as "the bundle".
 func Check(what string, version, known int) error {
 	if version <= known {

@@ -25,8 +25,8 @@ func validOnWindows(name string) bool {
 	return true
 }
 
-// ExpandWildcards replaces each argument that contains * or ? with the matching files. It does so only on Windows, whose shells
-// leave expansion to the program. An argument without a match is kept, so that the command can report it.
+// ExpandWildcards replaces each argument that contains "*" or "?" with the matching files. It does so only on Windows, whose
+// shells leave expansion to the program. An argument without a match is kept, so that the command can report it.
 func ExpandWildcards(args []string) []string {
 	if runtime.GOOS != "windows" {
 		return args
@@ -45,7 +45,7 @@ func ExpandWildcards(args []string) []string {
 
 // glob returns the paths that match a pattern. Unlike filepath.Glob, it ignores case and takes brackets literally, as Windows does.
 func glob(pattern string) (paths []string) {
-	belowVolume := pattern[len(filepath.VolumeName(pattern)):] // a volume may begin with \\?\
+	belowVolume := pattern[len(filepath.VolumeName(pattern)):] // the "?" in a volume's `\\?\` prefix is not a wildcard
 	if !strings.ContainsAny(belowVolume, "*?") {
 		if _, err := os.Lstat(pattern); err != nil {
 			return nil

@@ -93,8 +93,8 @@ func (c *call) WriteHeader(status int) {
 	c.ResponseWriter.WriteHeader(status)
 }
 
-// outcome returns the logged outcome of a request, and its log level. The returned argument is false if the handler aborted the
-// connection.
+// outcome returns a request's outcome and the level at which to log it. The argument "returned" is false if the handler aborted
+// the connection.
 func (c *call) outcome(returned bool) (string, slog.Level) {
 	switch {
 	case c.waiting:

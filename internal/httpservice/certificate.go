@@ -113,7 +113,7 @@ func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().
 // fails every attempt in the same way.
 type CertReloadLogger struct{ last, lastWarning string }
 
-// LogResult logs the result of a reload attempt. The about arguments are log attributes that describe the loaded certificate.
+// LogResult logs the result of a reload attempt. The "about" arguments are log attributes that describe the loaded certificate.
 func (l *CertReloadLogger) LogResult(log *slog.Logger, what string, changed bool, err error, about ...any) {
 	text := ""
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// issueCertificate returns a certificate with a lifetime of two hours. The left argument is the time until it expires. Warnings
+// issueCertificate returns a certificate with a lifetime of two hours. The argument "left" is the time until it expires. Warnings
 // start 30 minutes before expiry.
 func issueCertificate(t *testing.T, subject, issuer string, left time.Duration) *x509.Certificate {
 	t.Helper()

@@ -83,8 +83,8 @@ func (c *LimitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit adds a new connection, and returns it as n, or nil if there is no room. If it evicts another connection to make room, it
-// returns that one as away, and the caller must close it.
+// admit adds conn and returns its wrapper n, which is nil if there is no room. If admit evicts another connection to make room,
+// "away" is the evicted connection, and the caller must close it.
 func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}

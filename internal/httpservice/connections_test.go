@@ -64,7 +64,7 @@ type clientConn struct {
 	answers *bufio.Reader
 }
 
-// connect dials the server, with from as its local address. Unless path is empty, it then sends a request for path.
+// connect dials the server from the local address "from". Unless path is empty, it then sends a request for path.
 func connect(t *testing.T, c *LimitedListener, from, path string) clientConn {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
@@ -94,14 +94,14 @@ func (v clientConn) isAnswered(t *testing.T, path string) bool {
 	return err == nil && res.StatusCode == http.StatusOK
 }
 
-// At the connection limit, an idle connection is evicted for a new one. Otherwise clients that send no request could lock others
-// out. And if there were no limit, they could use up the descriptors that the node needs for its files.
+// At the connection limit, an idle connection is evicted for a new one. Without eviction, clients that send no request could lock
+// others out. Without the limit, they could use up the descriptors that the node needs for its files.
 func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 8, true)
 	defer close(gate)
 	busy := connect(t, c, "127.0.0.1", "/wait")
-	half := connect(t, c, "127.0.0.1", "") // has sent a part of a request
+	half := connect(t, c, "127.0.0.1", "") // this client has sent only part of a request
 	if _, err := io.WriteString(half, "GET / HTTP/1.1\r\nX: "); err != nil {
 		t.Fatal(err)
 	}

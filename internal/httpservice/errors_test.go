@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// systemd restarts a server that exits with the kind Unavailable, but not one that exits with Invalid.
+// systemd restarts a server that exits with an Unavailable error, but not one that exits with an Invalid error.
 func TestTemporaryListenErrorIsClassifiedAsUnavailable(t *testing.T) {
 	t.Parallel()
 	tests := map[error]error{

@@ -9,7 +9,7 @@ import (
 // leaves the handlers running, and a handler that read from the closed state database would crash the process.
 type HandlerTracker struct {
 	running sync.RWMutex // each handler holds it for reading
-	over    bool         // guarded by running
+	over    bool         // guarded by the "running" lock
 }
 
 // Run calls handle and returns true. After Shutdown it returns false and does not call handle.

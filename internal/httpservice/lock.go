@@ -24,7 +24,7 @@ type DirLock struct {
 	killed   bool // the previous process exited without releasing the lock
 }
 
-// The running suffix follows the process ID in the lock file. It is removed when the lock is released.
+// running is a suffix that follows the process ID in the lock file. It is removed when the lock is released.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
@@ -73,8 +73,10 @@ func (l *DirLock) WarnIfLastShutdownUnclean(log *slog.Logger) {
 // permission and logs a warning. If this process cannot change the mode, as on a volume that root created for a group, the group
 // keeps its permission.
 //
-// It rejects a directory that remains world-writable, and a writable directory that other users also use (see isShared). It also
-// rejects another user's directory, unless that user or this process is root.
+// It rejects:
+//   - a directory that remains world-writable;
+//   - a writable directory that other users also use (see isShared);
+//   - another user's directory, unless that user or this process is root.
 func checkOwn(dir string, log *slog.Logger) error {
 	info, err := os.Stat(dir)
 	if err != nil {

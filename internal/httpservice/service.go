@@ -32,7 +32,7 @@ type Service struct {
 // Config configures a Service.
 type Config struct {
 	Data string // the directory to lock
-	HTTP string // host:port; without it, the service does not listen
+	HTTP string // host:port; if empty, the service does not listen
 
 	TLSCert string `setting:"path" help:"PEM certificate for HTTPS; reloaded when it changes"`
 	TLSKey  string `setting:"path" help:"PEM private key for --tls-cert"`
@@ -183,7 +183,7 @@ func NewHTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
 		Handler:           requestlog.Handler(handler, log),
 		MaxHeaderBytes:    wire.MaxHeaderBytes,
 		ReadHeaderTimeout: wire.HeaderTimeout,
-		ReadTimeout:       wire.AnswerTimeout, // for a body that no handler reads
+		ReadTimeout:       wire.AnswerTimeout, // limits the wait for a body that no handler reads
 		WriteTimeout:      wire.AnswerTimeout,
 		IdleTimeout:       wire.IdleTimeout,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),

@@ -53,7 +53,7 @@ func ClosestMatches(typed string, valid []string) (near []string) {
 		return nil
 	}
 
-	const begins, contains = 3, 5 // ranks of a prefix and a substring match; lower is better, and 1, 2 and 3 typos rank 2, 4 and 6
+	const begins, contains = 3, 5 // ranks of prefix and substring matches. The lowest rank wins, and each typo adds 2.
 	best := 7
 	for _, v := range valid {
 		name := fold(v)

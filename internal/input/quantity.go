@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The quantity pattern matches a number and its unit. The thousands pattern matches an ambiguous number such as 1.500, which
+// The regexp "quantity" matches a number and its unit. The regexp "thousands" matches an ambiguous number such as 1.500, which
 // means fifteen hundred in some countries and one and a half in others.
 var (
 	quantity  = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,9})?)\s*([\pL]*)\s*`)

@@ -86,7 +86,7 @@ func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
-		why := cause.Of(err) // the text of err would reveal the socket path
+		why := cause.Of(err) // only the cause is used, since err's text has the socket path
 		return nil, why.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
 			cmp.Or(why.Error(), "cannot connect"))
 	}

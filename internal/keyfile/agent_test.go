@@ -29,7 +29,7 @@ type agentFixture struct {
 	*testing.T
 	secret crypto.Signer
 	socket string
-	line   string // as from ssh-add -L
+	line   string // in the format that "ssh-add -L" prints
 	key    Key
 }
 
@@ -105,7 +105,7 @@ func TestAgentSignsWithBothAlgorithms(t *testing.T) {
 		f.serve(f.loadedAgent())
 
 		input := make([]byte, maxAgentInput)
-		for range 2 * maxAgentCalls { // half of the P-256 signatures have a high s
+		for range 2 * maxAgentCalls { // repeated, since only half of all P-256 signatures have a high S value
 			signature, err := f.key.Private.Sign(input)
 			f.check(err)
 			f.check(f.key.Public.Verify(input, signature))

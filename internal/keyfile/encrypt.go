@@ -19,8 +19,8 @@ import (
 // ErrPassphrase is returned by Decrypt for a wrong passphrase.
 var ErrPassphrase = errors.New("the passphrase is wrong")
 
-// maxWork is the largest scrypt work factor that a file may specify. This factor needs 1 GiB of memory, whereas age's default
-// needs 256 MiB.
+// maxWork is the largest scrypt work factor that a file may specify. At this factor scrypt needs 1 GiB of memory, and at age's
+// default 256 MiB.
 const maxWork = 20
 
 // Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which "age --decrypt" can also

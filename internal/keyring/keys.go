@@ -80,7 +80,7 @@ func (ring *Keyring) KeyPath(name string) (file string, inWallet bool) {
 }
 
 // PublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method accepts.
-// The private result is nil unless the file holds the private key.
+// The result "private" is nil unless the file holds the private key.
 func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(arg); err == nil {
 		return key.Multikey(), nil, nil
@@ -127,7 +127,7 @@ func (ring *Keyring) nearKey(name string) string {
 }
 
 // RotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey of a key
-// that is stored elsewhere. The strongest result is the first key whose private key is available, or nil.
+// that is stored elsewhere. The result "strongest" is the first key whose private key is available, or nil.
 func (ring *Keyring) RotationKeys(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
 	for _, arg := range args {
 		public, private, err := ring.PublicKey(arg)

@@ -7,7 +7,8 @@ import (
 )
 
 // X-Forwarded-For is used only if the peer is a trusted proxy. The client is then the header's rightmost address that is not a
-// trusted proxy. In each case, remote is the peer, and header is X-Forwarded-For. The zero address prints as "invalid IP".
+// trusted proxy. In the table, "remote" is the peer's address, and "header" is X-Forwarded-For. The zero address prints as
+// "invalid IP".
 func TestClientAddress(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8"), netip.MustParsePrefix("127.0.0.0/8")}

@@ -58,7 +58,7 @@ func (b *Budget) takeOf(total int64, from Source, n int64) error {
 		b.add(from, n)
 		return nil
 	}
-	if address == n { // the client holds nothing, so it is not to blame
+	if address == n { // the client held nothing before, so this is not a Quota error
 		return b.refuse(n, registry.Unavailable)
 	}
 	return b.refuse(n, registry.Quota)

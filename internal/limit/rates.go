@@ -110,7 +110,7 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. The dropped result is the number of
+// AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. The result "dropped" is the number of
 // lines suppressed for this key since the last allowed line.
 func (b *Buckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
 	s := b.shard(a)

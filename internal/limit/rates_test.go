@@ -51,7 +51,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[int](3, 1) // a third of a second per token is not a whole number of nanoseconds
+	b := NewBuckets[int](3, 1) // a token takes 1/3 s, which must be rounded to whole nanoseconds
 	b.Take(0, 1, now)
 	now = now.Add(b.Take(0, 1, now))
 	if first, second := b.Take(0, 1, now), b.Take(0, 1, now); first == 0 && second == 0 {

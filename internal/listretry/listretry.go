@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// An outage is forgotten once the retry window plus forgetAfter has passed since its last failure.
+// An outage is forgotten when there has been no failure for the length of the retry window plus forgetAfter.
 const forgetAfter = time.Minute
 
 // UnknownWait is a special wait argument for Tracker.Failed. It means that a resolver may keep returning a cached failure, and

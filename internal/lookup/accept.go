@@ -96,7 +96,7 @@ func (w *acceptElement) specificity(mediaType string) int {
 		return 3
 	case w.name == major+"/*":
 		return 2
-	case w.name == "*/*", w.name == "*": // some third-party clients send a bare *
+	case w.name == "*/*", w.name == "*": // some third-party clients send a bare "*"
 		return 1
 	}
 	return 0
@@ -148,9 +148,9 @@ func PrefersServerSentEvents(header []string) bool {
 	return ok && best == 1
 }
 
-// codingOf returns the content coding that an Accept-Encoding header prefers: zstd, gzip, or "" for none. It ignores the
-// wildcard *. In a tie zstd wins, because it is cheaper. If the header accepts nothing that we offer, the response is sent
-// uncompressed anyway (RFC 9110, section 12.4.1).
+// codingOf returns the content coding that an Accept-Encoding header prefers: zstd, gzip, or "" for none. It ignores the wildcard
+// "*". In a tie zstd wins, because it is cheaper. If the header accepts nothing that we offer, the response is sent uncompressed
+// anyway (RFC 9110, section 12.4.1).
 func codingOf(header []string) string {
 	var zstd, gzip, identity float64
 	for w := range acceptElements(header) {
@@ -174,7 +174,7 @@ func codingOf(header []string) string {
 }
 
 // quickAccept is the fast path of negotiate, which picks the representation (media type) of a resolved DID. It handles what
-// nearly all clients send: no Accept header, */*, or one exact type. It returns false for any other header.
+// nearly all clients send: no Accept header, "*/*", or one exact type. It returns false for any other header.
 func quickAccept(header []string) (representation, bool) {
 	if len(header) == 0 {
 		return asResolution, true

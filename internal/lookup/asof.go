@@ -45,8 +45,8 @@ func (at AsOf) SetHeaders(h http.Header) {
 	}
 }
 
-// proved returns the given headers plus those that describe a resolver's proof: its age, and whether it is stale or incomplete.
-// On a node, p is nil and nothing is added.
+// proved returns the given headers plus the headers that describe a resolver's proof: the proof's age, and whether the response
+// is stale or incomplete. On a node, p is nil and nothing is added.
 func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 	if p == nil {
 		return at

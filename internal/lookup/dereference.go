@@ -16,8 +16,8 @@ import (
 
 // This file dereferences DID URLs (W3C DID Resolution): it returns one key or service, or redirects to a service's URL.
 
-// dereference responds to a DID URL that selects a service or a fragment of the document. v is the record, and the AsOf argument
-// holds its freshness headers.
+// dereference responds to a DID URL that selects a service or a fragment of the document. v is the record, and "at" holds the
+// response's freshness headers.
 func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *view.Record, at AsOf, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
@@ -89,8 +89,8 @@ func redirect(c *echo.Context, location string, at AsOf) {
 	c.Response().WriteHeader(http.StatusSeeOther)
 }
 
-// locate resolves ref against endpoint (RFC 3986), and adds fragment unless that is empty. endpoint is an absolute URL whose path
-// ends in /.
+// locate resolves ref against endpoint (RFC 3986), and appends fragment if it is not empty. endpoint is an absolute URL whose
+// path ends in "/".
 //
 // The result must stay below the endpoint, even if an intermediate server decodes the path twice or more. If it would not, locate
 // returns an error of kind Invalid.
@@ -143,7 +143,7 @@ func hasSchemeOrAuthority(u *url.URL) bool {
 
 // isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded path must have no
 // dot segments, backslashes or control characters. Some servers truncate a decoded path at a parameter, a query, a fragment or a
-// space, so a segment that would become "." or ".." that way is rejected too.
+// space, so isBelow also rejects a segment that such truncation would turn into "." or "..".
 func isBelow(base, path string) bool {
 	if !strings.HasPrefix(path, base) {
 		return false

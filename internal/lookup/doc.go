@@ -1,9 +1,9 @@
 // Package lookup is the HTTP API that nodes and resolvers share: DID Resolution, records, JWK Sets, batches, the home page and
-// monitoring. A Server gets its records from a Source. Packages node/api and resolver/server each implement a Source, and add
+// monitoring. A Server gets its records from a RecordSource. Packages node/api and resolver/server each implement one, and add
 // routes of their own. Package registry/wire defines the bodies and statuses, and openapi.yaml describes all routes of both
 // servers. Start at server.go, which lists the shared routes, and continue with resolution.go, which resolves a DID.
 //
-// A read request has its query parsed, and waits at the Source's read barrier. The response then comes from the cache (cache.go),
+// A read request has its query parsed, and waits at the source's read barrier. The response then comes from the cache (cache.go),
 // or is rendered from a view (render.go, document.go). Handlers use the Echo framework. They return errors, and errors.go renders
 // them.
 //
@@ -11,6 +11,6 @@
 // limits.go implements the rate limits, and budget.go the limits on concurrent requests and their memory. throttle.go slows bulk
 // work down while the machine is overloaded. pages.go and stream.go write long responses, with deadlines for slow clients.
 //
-// Most requests read a passport whose response is cached. That hot path is the function identifier in resolution.go, and send in
-// cache.go. It uses no goroutine, timer, context value or log line, and its header values are preformatted.
+// Most requests read a passport whose response is cached. That hot path consists of the functions "identifier" (resolution.go) and
+// "send" (cache.go). It uses no goroutine, timer, context value or log line, and its header values are preformatted.
 package lookup

@@ -54,9 +54,9 @@ func KeysExcludingStolen(v *view.Record, ring registry.Keyring) []registry.Key {
 	})
 }
 
-// The functions authenticates and asserts report whether a key belongs under "authentication" and "assertionMethod",
-// respectively. A retired key belongs under neither. It stays under "verificationMethod", so that its earlier signatures can be
-// verified.
+// authenticates reports whether a key belongs under "authentication", and the function "asserts" does the same for
+// "assertionMethod". A retired key belongs under neither. It stays under "verificationMethod", so that its earlier signatures can
+// be verified.
 func authenticates(k *registry.Key) bool {
 	return k.Retired == nil && (k.Has(registry.UseAuth) || k.Has(registry.UseSign))
 }

@@ -207,9 +207,9 @@ func (s *Resources) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here only if LogUnanswered is set. Otherwise
-// package requestlog logs it, without the error's text. Lines for 502 and 503 are always rate-limited, and a failed readiness
-// probe is logged at most once a minute.
+// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here if LogUnanswered is set; if not, package
+// requestlog logs it, without the error's text. In both cases, lines for 502 and 503 are rate-limited. A failed readiness probe
+// is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {

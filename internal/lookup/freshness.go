@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// RequiredFreshness is how fresh the client requires a read to be. Source.ReadBarrier enforces it. Consistency is one of:
+// RequiredFreshness is how fresh the client requires a read to be. RecordSource.ReadBarrier enforces it. Consistency is one of:
 //
 //   - stale: whatever this node has.
 //   - bounded (the default): data that is at most wire.MaxStaleness behind the leader.

@@ -56,24 +56,25 @@ func AppendString[T ~string](dst []byte, s T) []byte {
 }
 
 func appendEscaped(dst []byte, s string) []byte {
-	// The error means that s is not UTF-8. No parser lets such text in, and AppendQuote replaces the invalid bytes.
+	// AppendQuote fails only if s is not UTF-8. The error is ignored: our parsers reject such text, and AppendQuote replaces the
+	// invalid bytes anyway.
 	out, _ := jsontext.AppendQuote(dst, s)
 	return out
 }
 
-// AppendStringMember writes ,"name": and the string s. name must need no escaping.
+// AppendStringMember writes `,"name":` and the string s. name must need no escaping.
 func AppendStringMember[T ~string](dst []byte, name string, s T) []byte {
 	return AppendString(AppendMemberName(dst, name), s)
 }
 
-// AppendMemberName writes ,"name": before the value of a member. name must need no escaping.
+// AppendMemberName writes `,"name":` before the value of a member. name must need no escaping.
 func AppendMemberName(dst []byte, name string) []byte {
 	dst = append(dst, ',', '"')
 	dst = append(dst, name...)
 	return append(dst, '"', ':')
 }
 
-// AppendUintMember writes ,"name": and the number n.
+// AppendUintMember writes `,"name":` and the number n.
 func AppendUintMember(dst []byte, name string, n uint64) []byte {
 	return strconv.AppendUint(AppendMemberName(dst, name), n, 10)
 }

@@ -109,8 +109,9 @@ type jwk struct {
 
 // jwkOf converts a key to a JWK. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
 //
-// Ed25519 keys omit "alg", although some libraries ignore a key without it, because no value works everywhere. PyJWT skips a key
-// whose "alg" is "Ed25519". The jose library would skip one with "EdDSA", since our JWS headers say "Ed25519" (RFC 9864).
+// Ed25519 keys omit "alg", because no value works everywhere. PyJWT skips a key whose "alg" is "Ed25519". The jose library would
+// skip one with "EdDSA", since our JWS headers say "Ed25519" (RFC 9864). The drawback is that some libraries ignore a key without
+// "alg".
 func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	x, y, err := coordinates(key.Key)
 	if err != nil {

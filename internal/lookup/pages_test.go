@@ -17,7 +17,7 @@ func newPageLimiter() *Resources {
 	return &Resources{PageTokens: make(chan struct{}, 1), Limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
 }
 
-// Nothing must be rendered for a client that disconnects while it waits.
+// If a client disconnects while it waits for the semaphore, its page must not be rendered.
 func TestCancelledPageRequestStopsWaitingForSemaphore(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -37,8 +37,8 @@ func preconditionFailed(header, why string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusPreconditionFailed, header+" is not met: "+why)}
 }
 
-// etagMatches reports whether any of the entity tag lists contains etag or *. A weak comparison treats W/"x" like "x" (RFC 9110,
-// section 8.8.3.2).
+// etagMatches reports whether any of the entity tag lists contains etag or "*". A weak comparison treats W/"x" like "x" (RFC
+// 9110, section 8.8.3.2).
 func etagMatches(lists []string, etag string, weakly bool) bool {
 	etag, weakETag := strings.CutPrefix(etag, "W/")
 	for _, list := range lists {

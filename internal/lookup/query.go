@@ -45,7 +45,8 @@ func decodeQuery(raw string) (url.Values, error) {
 	return q, nil
 }
 
-// ParseReadQuery is like ParseQuery, but also accepts the parameters consistency and min_index, and returns them as a Freshness.
+// ParseReadQuery is like ParseQuery, but also accepts the parameters "consistency" and "min_index", and returns them as a
+// RequiredFreshness.
 func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, RequiredFreshness, error) {
 	if r.URL.RawQuery == "" {
 		return nil, RequiredFreshness{Consistency: wire.Bounded}, nil

@@ -92,7 +92,7 @@ func closeProved(dst []byte, name string, v *view.Record) []byte {
 	return append(dst, '}')
 }
 
-// AppendTimeMember writes ,"name": and the given time.
+// AppendTimeMember writes `,"name":` and the given time.
 func AppendTimeMember(dst []byte, name string, at registry.Millis) []byte {
 	dst = append(AppendMemberName(dst, name), '"')
 	return append(wire.AppendTime(dst, at), '"')

@@ -17,8 +17,8 @@ import (
 // This file serves W3C DID Resolution. Resolving turns a DID into its document. Dereferencing turns a DID URL into a part of the
 // document, such as one key, or into a redirect to a service.
 
-// representations holds the Content-Type and two JSON-LD contexts for each representation. The field context is for a whole
-// document, and the field part is for a key or a service that is sent alone.
+// representations holds the Content-Type and two JSON-LD contexts for each representation. The field "context" is the context of
+// a whole document, and "part" is the context of a key or a service that is sent alone.
 var representations = [...]struct {
 	contentType   []string
 	context, part string
@@ -45,7 +45,7 @@ func (s *resolveHandlers) identifier(c *echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
-		if at, ok := s.records.TryBarrier(); ok { // the data is fresh enough; otherwise resolve waits or refuses
+		if at, ok := s.records.TryBarrier(); ok { // the data is fresh enough; if not, s.resolve waits or fails
 			const fresh = false // without a query, the client cannot demand the newest data
 			if a, ok := s.cached(registry.ID(target), as, fresh); ok {
 				s.metrics.hits.Inc()
@@ -193,8 +193,9 @@ func renderResolution(body []byte, as representation, v *view.Record, now regist
 	return newRenderedDocument(form.contentType, body, v, now)
 }
 
-// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node it adds the Dcann-Incomplete header. (A
-// resolver derives that header from its proof.) The ETag covers the header, because a 304 cannot remove it from a client's cache.
+// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node it adds the Dcann-Incomplete header,
+// which a resolver instead derives from its proof. The ETag covers that header, because a 304 cannot remove a header from a
+// client's cache.
 func newRenderedDocument(contentType []string, body []byte, v *view.Record, now registry.Millis) *rendered {
 	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
 	if why := MissingServiceReason(v); why != "" && v.Proof == nil {

@@ -176,7 +176,7 @@ func readOptions(didQuery, query string, body []byte) (url.Values, *resolutionEr
 	return options, nil
 }
 
-// addParameters decodes a query into options. Unlike in form encoding, + stays a plus sign, because a relative reference may
+// addParameters decodes a query into options. Unlike in form encoding, "+" stays a plus sign, because a relative reference may
 // contain one. The error's kind is Invalid.
 func addParameters(options url.Values, query string) error {
 	for part := range strings.SplitSeq(query, "&") {
@@ -303,8 +303,8 @@ func (r *resolution) parseVersion(o url.Values) *resolutionError {
 			return refused(wire.InvalidOptions,
 				"versionTime is "+quoted(at)+": expected UTC with Z and no fractions, as 2026-11-21T12:00:00Z")
 		}
-		// Times in metadata are truncated to the second, so a client that sends one back means the end of that second. The
-		// result is at least 1, because 0 means that no time was given.
+		// Times in metadata are truncated to the second, so a versionTime that a client copied from there means the end of that
+		// second. The result is at least 1, because 0 means that no time was given.
 		const restOfSecond = 999 // milliseconds
 		r.versionTime = max(registry.MillisOf(t)+restOfSecond, 1)
 	}

@@ -27,8 +27,8 @@ const (
 	firstAhead = 2        // chunks rendered before the first write succeeds, as some clients never read
 )
 
-// chunk is a part of a batch. Once the done channel is closed, the out field holds the rendered lines, and ids holds the
-// identifiers that did not fit in ChunkBytes.
+// chunk is a part of a batch. Once the channel "done" is closed, "out" holds the rendered lines, and "ids" holds the identifiers
+// whose lines did not fit in ChunkBytes.
 type chunk struct {
 	ids  []string
 	out  *[]byte
@@ -190,13 +190,13 @@ func scanStrings(text string) (list []string, ok bool) {
 	return list, true
 }
 
-// RenderInChunks is the BatchHandler for a Source whose records are stored locally. It returns after all its goroutines have
-// exited. A client disconnect is not an error.
+// RenderInChunks is the BatchHandler for a RecordSource whose records are stored locally. It returns after all its goroutines
+// have exited. A client disconnect is not an error.
 func (b *Batch) RenderInChunks() error {
 	ids := b.IDs
 
-	// A producer goroutine splits ids into chunks, and sends each chunk to two channels. The workers receive it from the work
-	// channel, and render it. writeInOrder receives it from the order channel, waits until it is rendered, and writes it.
+	// A producer goroutine splits ids into chunks, and sends each chunk to two channels. A worker receives the chunk from "work",
+	// and renders it. writeInOrder receives it from "order", waits until it is rendered, and writes it.
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)

@@ -62,6 +62,6 @@ func (s *Resources) RegisterBudgetGauge(budget string, value func() float64) {
 // NewHeavyWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
 func NewHeavyWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
 
-// UsableProcessors returns how many goroutines can run in parallel. GOMAXPROCS may be set higher than the number of cores, so
-// that disk waits overlap.
+// UsableProcessors returns how many goroutines can run in parallel. That can be fewer than GOMAXPROCS, which may be set above the
+// number of cores so that disk waits overlap.
 func UsableProcessors() int { return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) }

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// RecordSource supplies records to the read handlers. A node's Source reads the local replica. A resolver's Source fetches and verifies
-// the records.
+// RecordSource supplies records to the read handlers. A node's implementation reads the local replica. A resolver's
+// implementation fetches and verifies the records.
 type RecordSource interface {
 	Viewer
 

@@ -95,10 +95,11 @@ func (s *Stream) Write(b []byte) error {
 	return nil
 }
 
-// send writes part, and returns how long the write took. The deadline is timeLeft or the per-piece timeout, whichever is shorter.
+// send writes "part", and returns how long the write took. The deadline is timeLeft or the per-piece timeout, whichever is
+// shorter.
 //
-// A compressed stream ignores part. It calls step, which writes to, flushes or closes the compressor, and then sends the
-// compressor's output.
+// A compressed stream ignores "part". Instead, send calls "step", which writes to, flushes or closes the compressor. It then
+// writes the compressor's output.
 func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Duration) (took time.Duration, err error) {
 	if s.chunkCompressor != nil {
 		s.WithoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })

@@ -41,8 +41,8 @@ func (r *slowReader) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// newBusyServer returns the minimal Resources for compressing responses and rendering batches. It sleeps for pause after each
-// step of that work.
+// newBusyServer returns the minimal Resources for compressing responses and rendering batches. Each step of that work is followed
+// by a sleep of length "pause".
 func newBusyServer(pause time.Duration) *Resources {
 	return &Resources{
 		config:         Config{WriteTimeout: wire.WriteTimeout, Clock: machineClock{}},

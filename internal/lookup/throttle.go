@@ -66,7 +66,7 @@ func (s *Throttle) pause(delay time.Duration) {
 func (s *Throttle) pauseFor(work time.Duration) time.Duration {
 	s.inUse.Store(true)
 	lagUnits := time.Duration(s.lag.Load()) / lagUnit
-	others := time.Duration(s.InFlight() - 1) // a plain count, like lagUnits; typed as a Duration only for the multiplication
+	others := time.Duration(s.InFlight() - 1) // a count, typed as a Duration only for the multiplication
 	competitors := max(0, min(others, maxCompetitors))
 	return min(work*competitors*lagUnits, maxPause)
 }

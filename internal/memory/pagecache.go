@@ -19,6 +19,6 @@ func pageCacheLimit(cgroupLimit int64, meminfo string) int64 {
 	_, value, _ := strings.Cut(meminfo, "MemAvailable:")
 	_, _ = fmt.Sscan(value, &availableKiB) // stays 0 if MemAvailable is missing
 
-	// The heap is still small, so the page cache can use the runtime's share.
+	// The heap is still small, so the page cache can use the memory that is set aside for the Go runtime.
 	return lower(GoMemoryLimitFor(cgroupLimit), availableKiB<<10)
 }

@@ -33,8 +33,8 @@ func RedactURLsInText(text string) string {
 	return credentials.ReplaceAllString(text, "${1}"+credentialMask)
 }
 
-// StripCredentials is like Redact, but removes the credentials instead of masking them. The URLs stay usable for programs that
-// need no credentials.
+// StripCredentials is like RedactURLsInText, but removes the credentials instead of masking them. The URLs stay usable for
+// programs that need no credentials.
 func StripCredentials(text []byte) []byte { return credentials.ReplaceAll(text, []byte("${1}")) }
 
 // SetBasicAuthFromURL sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but

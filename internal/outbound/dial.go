@@ -74,8 +74,8 @@ func isOneMachine(host string) bool {
 // DialFunc connects to one IP:PORT. It returns soon after ctx ends. The connection's RemoteAddr is that address.
 type DialFunc func(ctx context.Context, address string) (net.Conn, error)
 
-// DialAny races dial over the addresses, and returns the first connection. Under Failover, addresses that failed recently are
-// tried last. If all attempts fail, it returns the first attempt's error.
+// DialAny dials the addresses in overlapping attempts, and returns the first connection. If the request uses a failover
+// transport, addresses that failed recently are tried last. If all attempts fail, DialAny returns the first attempt's error.
 func DialAny(ctx context.Context, addresses []string, dial DialFunc) (net.Conn, error) {
 	if len(addresses) == 0 {
 		return nil, errors.New("the host name has no address in DNS")
@@ -114,7 +114,7 @@ func alternateFamilies(addresses []string) (ordered []string) {
 
 func isIPv6(address string) bool { return strings.HasPrefix(address, "[") }
 
-// race dials the first address, and also races the rest if that attempt fails or stalls. All attempts have ended when it returns.
+// race dials the first address. If that attempt fails or stalls, it races the rest too. It returns after all attempts have ended.
 func (dial DialFunc) race(ctx context.Context, addresses, avoided []string) (net.Conn, error) {
 	rest := addresses[1:]
 	if len(rest) == 0 {

@@ -27,13 +27,13 @@ const (
 	maxFailedAddresses = 8
 )
 
-// WrapWithFailover returns a transport that moves away from a failing address. A plain http.Transport keeps its connections after a 503,
-// so it would never try a host's other addresses, or notice a DNS change.
+// WrapWithFailover returns a failover transport, which moves away from a failing address. A plain http.Transport keeps its
+// connections after a 503, so it would never try a host's other addresses, or notice a DNS change.
 //
 // After a 502, 503 or 504, a request without a response, or a call to ReportWrongServer, later requests to that host use a new
-// connection pool. If the host is an IP address there is no other machine to try, so only a missing response replaces the pool: a
-// NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t must dial with
-// NewDialContextFunc or DialAny.
+// connection pool. If the host is an IP address, there is no other machine to try. Its pool is then replaced only after a missing
+// response, because a NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t must
+// dial with NewDialContextFunc or DialAny.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func WrapWithFailover(t *http.Transport) http.RoundTripper {
@@ -84,7 +84,7 @@ func (f *failover) newTrip(host string, p *pool) *trip {
 	return &trip{failover: f, host: host, pool: p, began: time.Now(), avoided: p.avoided()}
 }
 
-// tripOf returns the trip in ctx, or an empty trip if the request is not under Failover.
+// tripOf returns the trip in ctx, or an empty trip if the request does not use a failover transport.
 func tripOf(ctx context.Context) *trip {
 	if t, ok := ctx.Value(tripKey{}).(*trip); ok {
 		return t
@@ -123,8 +123,8 @@ func IsSuccessfulAPIResponse(answer *http.Response) bool {
 	return answer.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// ReportWrongServer records that a response came from an unintended server, such as one at a host name's former address. Under
-// Failover, later requests resolve the name again, and prefer its other addresses.
+// ReportWrongServer records that a response came from an unintended server, such as one at a host name's former address. With a
+// failover transport, later requests resolve the name again, and prefer its other addresses.
 func ReportWrongServer(answer *http.Response) {
 	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()
@@ -181,14 +181,14 @@ func (f *failover) newPool(old *pool, addresses ...string) *pool {
 	return &pool{transport: f.shared.transport.clone(), created: time.Now(), failed: failed}
 }
 
-// install replaces the host's pool old with the pool next.
+// install replaces the host's pool "old" with "next".
 func (f *failover) install(host string, old, next *pool) {
 	if unused := f.swap(host, old, next); unused != nil {
 		unused.transport.CloseIdleConnections() // busy connections close later, at their idle timeout
 	}
 }
 
-// swap replaces the host's pool old with the pool next, unless another request has already replaced old. It returns the pool that
+// swap replaces the host's pool "old" with "next", unless another request has already replaced "old". It returns the pool that
 // was displaced or evicted, or nil.
 func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 	f.mu.Lock()

@@ -20,13 +20,13 @@ type hedges struct {
 	trips []*trip
 }
 
-// WithHedging returns the context for a request that may be sent several times at once. Under Failover, each hedge avoids the
-// connection and the address of the original.
+// WithHedging returns the context for a request that may be sent several times at once. With a failover transport, each hedge
+// avoids the original request's connection and address.
 func WithHedging(ctx context.Context) context.Context {
 	return context.WithValue(ctx, hedgesKey{}, new(hedges))
 }
 
-// begin chooses a pool for r, and returns r's trip. If r is a hedge, it also returns the first attempt's trip as original.
+// begin chooses a pool for r, and returns r's trip. If r is a hedge, "original" is the first attempt's trip.
 func (f *failover) begin(r *http.Request) (t, original *trip) {
 	host := r.URL.Host
 	c, ok := r.Context().Value(hedgesKey{}).(*hedges)

@@ -38,7 +38,7 @@ func New(config *tls.Config) *http.Transport {
 	}
 }
 
-// NewFailoverTransport returns Failover(New(config)), for callers that do not customise the transport.
+// NewFailoverTransport returns WrapWithFailover(New(config)), for callers that do not customise the transport.
 func NewFailoverTransport(config *tls.Config) http.RoundTripper { return WrapWithFailover(New(config)) }
 
 // NewDialer returns the dialer that New uses. Its TCP keep-alive probes detect dead peers on HTTP/1.1, which has no ping.

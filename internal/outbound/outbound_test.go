@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// blackholeConn discards writes while dropping is set, like a firewall that has lost its connection state.
+// blackholeConn discards writes while the flag "dropping" is set, like a firewall that has lost its connection state.
 type blackholeConn struct {
 	net.Conn
 	dropping *atomic.Bool
@@ -75,7 +75,8 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 	})
 }
 
-// RedactURL masks the user and password in a URL, but leaves an @ in a path alone. Redact does the same for every URL in a text.
+// RedactURL masks the user and password in a URL, but leaves an "@" in a path alone. RedactURLsInText does the same for every URL
+// in a text.
 func TestURLCredentialsAreRedacted(t *testing.T) {
 	t.Parallel()
 	tests := map[string]string{

@@ -33,8 +33,8 @@ const (
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.
 	laneLife = 45 * time.Second
 
-	// A host that responds in less than this time is limited to one lane until laneLife has passed. So is an HTTP/1.1 host, which
-	// has a connection for each request anyway.
+	// A host that responds in less than this time is limited to one lane until laneLife has passed. The same limit applies to an
+	// HTTP/1.1 host, which has a connection for each request anyway.
 	nearby = 10 * time.Millisecond
 
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts

@@ -23,8 +23,8 @@ type Folder struct {
 	naming sync.Mutex // makes check-then-rename atomic; a file system may treat two different names as equal
 }
 
-// Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. A new file
-// that a power failure loses can be downloaded again, and that download detects which files differ.
+// Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. If a power
+// failure loses a new file, the user can repeat the download, which detects the files that differ.
 func (f *Folder) Save(name string, content io.Reader, existing IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

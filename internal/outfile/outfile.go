@@ -104,8 +104,8 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 	return dated, durable.Rename(d.file.Name(), d.target)
 }
 
-// finish closes the draft, and runs check unless a write, the sync or the close failed. The unsynced parameter is the sync's
-// error.
+// finish closes the draft, and runs check unless a write, the sync or the close failed. The argument "unsynced" is the error from
+// the sync.
 func (d *Draft) finish(check Check, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)

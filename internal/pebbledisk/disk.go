@@ -116,7 +116,7 @@ func (d *Disk) succeeded() {
 	d.clearError()
 }
 
-// clearError does the work of succeeded. The caller holds d.mu.
+// clearError does the work of Disk.succeeded. The caller holds d.mu.
 func (d *Disk) clearError() {
 	if d.err != nil && d.waiting == 0 {
 		d.err = nil

@@ -30,8 +30,8 @@ func (d *Disk) startProbing() {
 }
 
 // awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes
-// or the error is cleared. The outage parameter is the d.failing channel from when the error began. Clearing the error replaces
-// d.failing.
+// or the error is cleared. The argument "outage" is the value of d.failing when the error began. That channel identifies the
+// outage, because clearing the error replaces d.failing.
 func (d *Disk) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxExpiryNotice is how long before a certificate expires CheckValidity begins to warn, at most. The warning fires the alert
+// maxExpiryNotice is the longest advance warning that CheckValidity gives of a certificate's expiry. The warning fires the alert
 // DcannCertificateExpires.
 const maxExpiryNotice = 14 * 24 * time.Hour
 

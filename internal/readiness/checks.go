@@ -31,7 +31,7 @@ const (
 type Check struct {
 	Name     string // stable, and unique in its list: operators alert on it
 	Level    Level
-	Problems []error // public, except on an organisation's server, so wrap hosts and paths in errtext.AddPrivateDetails
+	Problems []error // public, except on an organisation's server. Hide hosts and paths with errtext.AddPrivateDetails.
 	OwnAlert bool    // a dedicated metric reports these problems, so dcann_warning ignores them
 }
 
@@ -52,7 +52,8 @@ func (l Level) CheckFromMessages(name string, texts ...string) Check {
 	return c
 }
 
-// CheckWithProblemIf returns a check of this level. If the condition is true, the check's problem is text. Otherwise the check passes.
+// CheckWithProblemIf returns a check of this level. If the argument "wrong" is true, the check has one problem, with the given
+// text. Otherwise the check passes.
 func (l Level) CheckWithProblemIf(name string, wrong bool, text string) Check {
 	if !wrong {
 		return l.Check(name)
@@ -96,7 +97,7 @@ func (l List) OperatorMessages(level Level) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {
-				texts = append(texts, strings.ToValidUTF8(errtext.TextWithDetails(err), "?")) // the messages are sent to other nodes
+				texts = append(texts, strings.ToValidUTF8(errtext.TextWithDetails(err), "?")) // sent to other nodes, so it must be UTF-8
 			}
 		}
 	}

@@ -20,7 +20,7 @@ type Audience int
 // The audiences.
 const (
 	StatusOnly Audience = iota // an organisation's public listener: details would leak information about its customers
-	Public                     // the listeners of all servers except organisations': "ok, but" and the warnings, on one line
+	Public                     // a server that is not an organisation's: one line, with "ok, but" before any warnings
 	Operator                   // an organisation's private listeners: one line per warning
 )
 
@@ -43,7 +43,7 @@ type Finding struct {
 
 // ServerInfo describes the server that has responded.
 type ServerInfo struct {
-	Role    string `json:"role,omitzero"` // leader, follower, candidate or replica; for other servers, their kind
+	Role    string `json:"role,omitzero"` // a node's role (leader, follower, candidate or replica), or the type of server
 	Version string `json:"version,omitzero"`
 
 	// LagSeconds is how far a node's data may be behind the leader's. It is nil until the node has caught up once.

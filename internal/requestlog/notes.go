@@ -33,8 +33,8 @@ func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Le
 	limit.Log(log, level, "request not answered", fields...)
 }
 
-// SetPlannedOutageFunc registers a function that reports whether the server is deliberately out of service, as during shutdown. A 503
-// is then logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
+// SetPlannedOutageFunc registers a function that reports whether the server is deliberately out of service, as during shutdown.
+// While it returns true, a 503 is logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
 func SetPlannedOutageFunc(w http.ResponseWriter, isPlanned func() bool) {
 	if res := find(w); res != nil {
 		res.isPlanned = isPlanned

@@ -75,8 +75,8 @@ func ParseEndpoint(address string) (*url.URL, error) {
 	return endpoint, nil
 }
 
-// isPlainURL reports whether u has only a host and a path. An @ in the path is treated as credentials: if the secret in
-// KEY:SECRET@HOST contains a slash, the URL parser reads everything from that slash on as the path.
+// isPlainURL reports whether u has only a host and a path. An "@" in the path is treated as a sign of credentials: if the secret
+// in KEY:SECRET@HOST contains a slash, the URL parser reads everything from that slash on as the path.
 func isPlainURL(u *url.URL) bool {
 	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
 	hasExtras := u.RawQuery != "" || u.Fragment != ""

@@ -26,7 +26,8 @@ func (c *Client) findCredentials() error {
 		return missing
 	}
 
-	// The role stays out of the credentials chain, because the chain would discard the role's errors and send anonymous requests.
+	// The cloud role is not added to the credentials chain, because the chain would discard the role's errors and send anonymous
+	// requests.
 	c.credentials = credentials.New(newRole())
 	c.usesRole = true
 

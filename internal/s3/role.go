@@ -148,8 +148,8 @@ func (r *role) askAgent() (credentials.Value, error) {
 	return keys, err
 }
 
-// isAgentOutage reports whether err is temporary. It is for errors from an agent that has never issued keys. A connection failure
-// is temporary only if the environment configures the agent: otherwise this machine may simply not be in a cloud.
+// isAgentOutage reports whether err, from an agent that has never issued keys, is temporary. A connection failure is temporary
+// only if the environment configures the agent. Without that configuration, this machine may simply not be in a cloud.
 func isAgentOutage(err error) bool {
 	if _, busy := errors.AsType[agentStatusError](err); busy {
 		return true

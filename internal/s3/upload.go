@@ -61,7 +61,7 @@ func (u *Upload) SendPart(ctx context.Context, number int, p Part) error {
 	return nil
 }
 
-// Complete assembles the parts into the object. Call it only after every Send has returned.
+// Complete assembles the parts into the object. Call it only after every SendPart call has returned.
 func (u *Upload) Complete(ctx context.Context) error {
 	slices.SortFunc(u.sent, func(a, b minio.CompletePart) int { return a.PartNumber - b.PartNumber })
 	_, err := u.client.CompleteMultipartUpload(ctx, u.bucket, u.key, u.id, u.sent, minio.PutObjectOptions{})

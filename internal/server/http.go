@@ -45,7 +45,8 @@ type Parts struct {
 	Middleware func(http.Handler) http.Handler
 	// HideDetails omits the metrics and the details of /readyz from the public listener.
 	HideDetails bool
-	// ProbePrefix returns the path prefix of livez and readyz on the public listener, with a trailing slash. Default: /.
+	// ProbePrefix returns the path prefix of /livez and /readyz on the public listener, with a trailing slash. The default is
+	// "/".
 	ProbePrefix func() string
 	// OwnProbes is the registerer for the common metrics. Set it only if the Public handler serves /livez, /readyz and /metrics
 	// itself. That handler must then build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
@@ -63,11 +64,11 @@ type HTTP struct {
 	*Process
 	Listener *httpservice.Service
 	Metrics  *prometheus.Registry
-	Drain    httpservice.Drain // starts at the stop signal; the parts' contexts are cancelled afterwards
+	Drain    httpservice.Drain // runs after the stop signal, before the contexts given to Parts are cancelled
 
 	parts             *Parts
 	signers           signerProbe
-	stop              func() // cancels the context in which the parts were opened
+	stop              func() // cancels the context that was passed to the function that built the Parts
 	ready, broken     chan struct{}
 	announced, failed sync.Once
 }

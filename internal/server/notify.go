@@ -26,7 +26,7 @@ func newNotifier(env map[string]string) (*notifier, error) {
 	if socket == "" {
 		return nil, nil //nolint:nilnil // a nil notifier is valid
 	}
-	conn, err := net.Dial("unixgram", socket) // a name that begins with @ is an abstract socket
+	conn, err := net.Dial("unixgram", socket) // a name that begins with "@" is an abstract socket
 	if err != nil {
 		return nil, fmt.Errorf("NOTIFY_SOCKET: %w", err)
 	}
@@ -53,8 +53,8 @@ func (n *notifier) Send(state string) {
 	}
 }
 
-// startTime is the extension of the startup timeout that a starting server requests from the service manager. The server repeats
-// the request each time a third of this time has passed.
+// startTime is how much extra time a starting server requests from the service manager. The server repeats the request every
+// startTime/3.
 const startTime = 30 * time.Second
 
 // Starting keeps extending the service manager's startup timeout until Ready is called or ctx is done. Opening the data or

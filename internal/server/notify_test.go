@@ -61,7 +61,7 @@ func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 
-		// At least two requests in every 30 seconds make 240 in an hour.
+		// The notifier sends at least two requests every 30 seconds, which is 240 in an hour.
 		if got := m.messages["EXTEND_TIMEOUT_USEC=30000000"]; got < 240 {
 			t.Errorf("it asked %d times for 30 s more within an hour: %v: expected at least 240 times", got, m.messages)
 		}

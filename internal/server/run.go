@@ -49,7 +49,7 @@ type Process struct {
 	WaitsForDisk bool  // requests read from a large store, so raise GOMAXPROCS on small machines
 	MemoryLimit  int64 // in bytes, or 0 for none; set by Run before it opens the server
 
-	NotifyRequired   bool // systemd expects notifications: refuse to start if none can be sent; exit sooner if broken
+	NotifyRequired   bool // systemd expects notifications: startup fails without them, and a broken server exits sooner
 	NotifyReadyEarly bool // send READY=1 once the server is open, instead of with the ready file
 
 	OnReady func(Addresses) // called once the ready file is written
@@ -68,7 +68,7 @@ const (
 // another running server.
 func Run(ctx context.Context, p *Process, open func(context.Context) (Server, error)) error {
 	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP) // never reset: SIGHUP must not kill a server during shutdown either
+	signal.Notify(hangups, syscall.SIGHUP) // never undone, so that SIGHUP cannot kill a server during shutdown
 	manager, err := newNotifier(p.Env)
 	if err != nil && p.NotifyRequired {
 		return errtag.UsageError{Err: err}

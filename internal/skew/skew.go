@@ -52,7 +52,7 @@ func (c *ServerClock) Now() (now time.Time, known bool) {
 	return time.Now().Add(*ahead), true
 }
 
-// Source provides a server's estimated time. It is a Clock, or a client that contains one.
+// Source provides a server's estimated time. It is a ServerClock, or a client that contains one.
 type Source interface {
 	Now() (now time.Time, known bool)
 }

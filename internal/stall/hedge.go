@@ -1,5 +1,6 @@
 // Package stall limits the wait for an unresponsive peer, without failing a peer that is merely slow. Use Hedge for a request
-// that any of several nodes can serve. Use Watch, Transport or Idle for a call of unbounded duration.
+// that any of several nodes can serve. Use WatchWithPings, LivenessTransport or IdleTimeoutTransport for a call of unbounded
+// duration.
 package stall
 
 import (

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// Transport lets a call take any time while the server still responds to pings. Once the server freezes, the call fails within
-// the limit.
+// LivenessTransport lets a call take any time while the server still responds to pings. Once the server freezes, the call fails
+// within the limit.
 func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 	t.Parallel()
 	const (

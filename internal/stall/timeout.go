@@ -27,8 +27,8 @@ func (a *Activity) IdleFor() time.Duration {
 	return time.Since(a.last)
 }
 
-// WithIdleTimeout returns a context that is cancelled once all parties have been idle for the limit, counted from this call at the
-// earliest. The context's cause then wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
+// WithIdleTimeout returns a context that is cancelled once all parties have been idle for the limit. Idle time before this call
+// does not count. The cancellation's cause wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
 func WithIdleTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 

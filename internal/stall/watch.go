@@ -78,8 +78,8 @@ func WatchWithPings(ctx context.Context, limit time.Duration, ping func(context.
 // TranslateError converts a failed call's err to a stall.Error if the Watcher cancelled the call. Otherwise it returns err.
 func (w *Watcher) TranslateError(err error) error { return explain(err, w.cause()) }
 
-// explain returns cause if a call failed because of a stall, and err otherwise. The cause parameter is the reason why the call's
-// context was cancelled.
+// explain returns "cause" if a call failed because of a stall, and err otherwise. "cause" is the reason why the call's context
+// was cancelled.
 func explain(err, cause error) error {
 	if err != nil && err != io.EOF && IsStallError(cause) {
 		return cause

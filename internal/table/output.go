@@ -65,7 +65,7 @@ func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*
 	}
 
 	lock := flock.New(path+lockSuffix(), flock.SetFlag(fileowner.LockFileOpenFlags))
-	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
+	if locked, err := lock.TryLock(); !locked && err == nil { // errors are ignored: the file system may lack locks
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
 
@@ -201,7 +201,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
-// Close ends the run. Passing true means that the results are complete, and they then replace the file at the output's path.
+// Close ends the run. If "whole" is true, the results are complete, and they replace the file at the output's path.
 func (o *Output) Close(whole bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if whole {

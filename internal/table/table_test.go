@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// expand replaces $A and $B with two identifiers, and $D with a digest.
+// expand replaces "$A" and "$B" with two identifiers, and "$D" with a digest.
 var expand = strings.NewReplacer(
 	"$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{1}))),
 	"$B", string(registry.NewID("xz", registry.OpIDOf([32]byte{2}))),
@@ -200,7 +200,7 @@ func TestFindLocatesStrandColumn(t *testing.T) {
 	}
 }
 
-// A cell that a spreadsheet would run as a formula gets an apostrophe. A plain number such as -1,5 does not.
+// A cell that a spreadsheet would run as a formula gets an apostrophe. A plain number such as "-1,5" does not.
 func TestWriterEscapesFormulas(t *testing.T) {
 	var out bytes.Buffer
 
