@@ -52,8 +52,8 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "expected NAME+HASH+KEY")
 }
 
-// ML-DSA keys are large. With 25 countries and 8 auditors the trust file just fits its size limit. With long cosigner
-// names it does not, and the proposal must be refused.
+// ML-DSA keys are large. With 25 countries and 8 auditors, the trust file is just within its size limit. Long cosigner names push
+// it over the limit, and the proposal must then be refused.
 func TestOversizedTrustFileIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -14,13 +14,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file defines the content of the root zone, the signed list of all countries' registries. A board of several people
-// signs it. Each registry keeps a transparency log, and signs checkpoints of it: the log's origin (name), size and root hash.
-// A client accepts a checkpoint once enough others have cosigned it: witnesses, which other countries run and which check
-// that the log is append-only, and auditors, which also check its entries.
+// This file defines the content of the root zone, the signed list of all countries' registries. A board of several people signs
+// the zone. Each registry keeps a transparency log, and signs checkpoints that state the log's origin (name), size and root hash.
+// A client accepts a checkpoint once enough witnesses and auditors have cosigned it. Witnesses are run by other countries, and
+// check that the log is append-only. Auditors also check the log's entries.
 //
-// A trust file lists the keys and the quorum for one country. The keys of logs and cosigners are note verifier keys, of the
-// form NAME+HASH+KEY (golang.org/x/mod/sumdb/note).
+// A trust file lists the keys and the quorum for one country. The keys of logs and cosigners are note verifier keys, of the form
+// NAME+HASH+KEY (golang.org/x/mod/sumdb/note).
 
 // Countries is the content of countries.json, the root zone's list of all registries and their keys.
 type Countries struct {
@@ -38,7 +38,7 @@ type Countries struct {
 // Quorum says how many cosignatures a client requires on a checkpoint by default.
 type Quorum struct {
 	// Witnesses is how many other countries must cosign. If a country has fewer witnesses, all of them must cosign. The number
-	// must be more than half of a country's witnesses. Otherwise two halves could each cosign a different fork of the log.
+	// must be more than half of a country's witnesses, so that two halves cannot each cosign a different fork of the log.
 	Witnesses int `json:"witnesses"`
 	Auditors  int `json:"auditors"`
 }

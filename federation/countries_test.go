@@ -94,7 +94,7 @@ func TestWitnessEligibilityForCountryQuorum(t *testing.T) {
 	fx.must(p.Check(nil, fx.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
 
-	// Each key lists the cosigners who have signed. The value says whether they make a quorum.
+	// Each case lists the cosigners that have signed, and whether they make a quorum.
 	cases := map[string]bool{
 		"de it auditor:auditor.example": true,
 		"de ee it":                      false,

@@ -142,8 +142,8 @@ const DefaultTimeout = 10 * time.Second
 const maxFallbackSources = 3
 
 // Refresh fetches the zone from all configured sources. If none serves a zone with a fresh timestamp, it also tries a few of the
-// registries in the zone. It returns nil if any source served a valid zone, except that ErrSplit from any source is always
-// returned. After a failure, the Follower keeps its last valid zone.
+// registries in the zone. If any source causes ErrSplit, Refresh returns that error. Otherwise it returns nil if any source
+// served a valid zone. After a failure, the Follower keeps its last valid zone.
 func (f *Follower) Refresh(ctx context.Context) error {
 	const stopAtFresh = false
 	return f.refresh(ctx, stopAtFresh)
@@ -317,8 +317,8 @@ func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, err
 	return nil, fs.ErrNotExist
 }
 
-// cachingSource serves countries.json from the current zone if its name, which contains its hash, is unchanged. It
-// passes all other requests to Source.
+// cachingSource serves countries.json from the current zone if the requested file name, which contains the file's hash, is
+// unchanged. It passes all other requests to Source.
 type cachingSource struct {
 	current *Zone
 	Source
@@ -422,8 +422,8 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	return r, err
 }
 
-// Remaining implements resolver.Federation. It returns the codes of all countries that are active or leaving, or nil unless the
-// departed country has the status Left.
+// Remaining implements resolver.Federation. If the departed country has the status Left, Remaining returns the codes of all
+// countries that are active or leaving. Otherwise it returns nil.
 func (f *Follower) Remaining(departed registry.Country) (all []registry.Country) {
 	z := f.Zone()
 	if z == nil || z.Find(departed) == nil || z.Find(departed).Status.Status != Left {

@@ -242,7 +242,7 @@ func TestKeeperAfterRestoreFromBackup(t *testing.T) {
 	fx := newFixture(t)
 	restore := fx.backup()
 
-	// If a restore loses only timestamps and snapshots, the keeper's versions still rise.
+	// If a restore loses only timestamps and snapshots, the keeper still signs new ones with higher versions.
 	for range 3 {
 		fx.now = fx.now.Add(time.Hour)
 		fx.must(fx.runKeeper())

@@ -40,16 +40,16 @@ var (
 )
 
 // isAbsent reports whether err suggests that a file does not exist. A client finds the zone's newest root by requesting
-// successive versions until one is missing, so a missing file is normal. For a missing file, a storage bucket that forbids
-// listing responds with 403, and the host of a single-page application with its index page. Treating these as "not found" adds no
-// risk, because a malicious source could just as well respond with 404.
+// successive versions until one is missing, so a missing file is normal. A storage bucket that forbids listing responds to such a
+// request with 403, and the host of a single-page application serves its index page. Treating these responses as "not found" adds
+// no risk, because a malicious source could just as well respond with 404.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForbidden) || errors.Is(err, errPage)
 }
 
 func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+"/"+name, nil)
-	if err != nil { // not wrapped, because it may quote a part of the password
+	if err != nil { // err is dropped, because its text may quote a part of the password
 		return nil, errors.New("the URL is malformed: percent-encode special characters")
 	}
 	outbound.SetBasicAuthFromURL(req)

@@ -47,8 +47,8 @@ func (f *Follower) CopyError() error {
 	return nil
 }
 
-// withLock locks the directory, reloads the zone from it, and calls do. If the directory cannot be locked, the zone is still
-// reloaded. In that case do receives the locking error, and must not write.
+// withLock locks the directory, reloads the zone from it, and runs the callback. If the directory cannot be locked, the zone is
+// still reloaded. The callback then receives the locking error, and must not write.
 func (f *Follower) withLock(do func(lockErr error) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

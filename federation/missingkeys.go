@@ -24,9 +24,9 @@ type missingKeys struct {
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
-// isNewest implements resolver.Zone.IsNewest. It is called when a registry node signs with a key that the given zone version does
-// not list. The node parameter is its base URL. The result is true if a refresh confirms that no newer zone exists, so the key is
-// really unknown. It is false if a newer zone exists, or if that cannot be determined yet.
+// isNewest implements resolver.Zone.IsNewest. It is called when the registry node with the given base URL signs with a key that
+// the given zone version does not list. The result is true if a refresh confirms that no newer zone exists, so the key is really
+// unknown. It is false if a newer zone exists, or if that cannot be determined yet.
 func (f *Follower) isNewest(ctx context.Context, node, key string, version registry.ZoneVersion) bool {
 	m := &f.missingKeys
 	keyHash := sha256.Sum256([]byte(key))
@@ -46,8 +46,8 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, version regis
 		return false
 	}
 
-	// Rate-limit only refreshes that find no newer zone. The board may publish twice within seconds, and a node cannot abuse this
-	// exemption, since only the board can publish a zone.
+	// Rate-limit only refreshes that find no newer zone. A refresh that finds one is exempt, because the board may publish twice
+	// within seconds. A node cannot abuse this exemption, since only the board can publish a zone.
 	defer func() {
 		if unchanged() {
 			m.lastTry = f.config.Now()

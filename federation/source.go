@@ -38,7 +38,7 @@ const (
 // RoleFile returns the file name of one version of a TUF role: root, targets or snapshot.
 func RoleFile(role string, version int64) string { return fmt.Sprintf("%d.%s.json", version, role) }
 
-// TargetFile returns the file name under which the countries.json with the SHA-256 hash sum is published.
+// TargetFile returns the published file name of a countries.json, given the SHA-256 hash of its content.
 func TargetFile(sum []byte) string { return fmt.Sprintf("%x.%s", sum, Target) }
 
 // fileName matches the names of all files of a zone.

@@ -11,8 +11,8 @@ import (
 // (TUF). Its kind is Unverifiable.
 var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
-// refusedFile converts err, with which go-tuf rejected a file, into an Unverifiable error. go-tuf supports only major version 1
-// of TUF, and its error does not distinguish a later version from corruption, so refusedFile inspects spec_version itself.
+// refusedFile converts go-tuf's error for a rejected file into an Unverifiable error. go-tuf supports only major version 1 of
+// TUF, and its error does not distinguish a later version from corruption, so refusedFile inspects spec_version itself.
 func refusedFile(name string, text []byte, err error) error {
 	var file struct {
 		Signed struct {

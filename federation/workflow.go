@@ -91,8 +91,8 @@ func (u *update) updateRoot(ctx context.Context) error {
 	return err
 }
 
-// trustsOnlineFiles reports whether the versions of the current timestamp and snapshot are used to detect a rollback. Normally
-// they are. In two cases they may be too high, and are ignored:
+// trustsOnlineFiles reports whether the versions of the current timestamp and snapshot can be used to detect a rollback. It
+// returns false in two cases, in which the versions may be too high:
 //
 //   - They lie in the future, because this machine's clock was ahead when it accepted them.
 //   - A later root has changed the online key (5.3.11). A thief of the old key may have signed very high versions.
@@ -150,8 +150,8 @@ func (u *update) checkRollback(z *Zone) error {
 		}
 	}
 
-	// A file with a version or hash in its name must never change. Otherwise it would be overwritten in the local copy, and a
-	// crash at that moment would leave the stored timestamp pointing to a file with the wrong hash.
+	// A file with a version or hash in its name must never change. A changed file would overwrite the old one in the local copy,
+	// and a crash at that moment would leave the stored timestamp pointing to a file with the wrong hash.
 	for i, f := range u.current.files {
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
 			return unverifiable("the zone's %s has changed without a new version number, so it is rejected", f.Name)
@@ -253,8 +253,8 @@ func (r *loader) updateTargets(ctx context.Context) error {
 		return err
 	}
 
-	// As an extension to TUF, the targets file names the root that it was signed for, so a source cannot withhold the newest
-	// root.
+	// As an extension to TUF, the targets file names the root that it was signed for. This reveals a source that withholds the
+	// newest root.
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
 		return unverifiable("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+

@@ -18,10 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The root zone is the signed list of all countries' registries. It is a repository of The Update Framework (TUF), with one
-// file for each of TUF's four roles. A board of several people signs the root, which lists the signing keys, and the targets,
-// which hold the hash of the list. An online key regularly signs the snapshot and the timestamp, to show that the zone is
-// current. The version of these two is the Unix time of their signing.
+// The root zone is the signed list of all countries' registries. It is a repository of The Update Framework (TUF), with one file
+// for each of TUF's four roles. The root lists the signing keys, and the targets file holds the hash of the list of registries. A
+// board of several people signs both. An online key regularly signs the snapshot and the timestamp, to show that the zone is
+// current. The version of a snapshot or timestamp is the Unix time at which it was signed.
 
 // Validity periods of the zone's signed files.
 const (
@@ -212,9 +212,9 @@ func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone
 	return z, z.CheckTime(now)
 }
 
-// OpenOwn is like Open, for a directory that only the caller writes to. A new root is written before the other files that
-// belong to it, so after an interruption these files may still belong to an older root. OpenOwn therefore tries the roots
-// from newest to oldest, and returns the first zone that verifies. If none does, it returns the error for the newest root.
+// OpenOwn is like Open, for a directory that only the caller writes to. A new root is written first, so after an interruption the
+// other files may still belong to an older root. OpenOwn therefore tries the roots from newest to oldest, and returns the first
+// zone that verifies. If none does, it returns the error for the newest root.
 func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
 	for _, root := range slices.Backward(roots) {
 		z, err := Open(context.Background(), root.Text, d)
@@ -253,9 +253,9 @@ func (z *Zone) CheckTime(now time.Time) error {
 			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time",
 				r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
-			// The version is the time of signing. Without this check, a thief of the online key could sign a file that expires at
-			// once, and so take the zone out of service. Root and targets always pass, because their small versions read as times
-			// long ago.
+			// The version of a snapshot or timestamp is the time of signing. Without this check, a thief of the online key could
+			// sign a file that expires at once, and so take the zone out of service. Root and targets always pass the check,
+			// because their versions are small numbers, which as Unix times lie far in the past.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}

@@ -20,8 +20,8 @@ func (s *Session) ReadStdin(ctx context.Context, name string, limit int) ([]byte
 	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewReader(s.Stdin).ReadAll(name, limit)) })
 }
 
-// unlessDone calls the read function, and returns when it finishes or ctx is done. A terminal read cannot be interrupted, so
-// after a cancellation the function keeps running until the process exits.
+// unlessDone runs the given function, and returns when that function finishes or ctx is done. A terminal read cannot be
+// interrupted, so after a cancellation the function keeps running until the process exits.
 func unlessDone[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
 	var result T
 	ended := make(chan error, 1)

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// GateTransport returns the transport with which a passport or a company reaches a provider's gate. The own argument identifies
-// that passport or company. The provider chooses the address, so it must be public and use https. If both parties are in test
-// countries, http://localhost:PORT is allowed too. With --allow-private (the private argument), any address is allowed.
+// GateTransport returns the transport with which a passport or a company, named by the first argument, reaches a provider's gate.
+// The provider chooses the gate's address, so that address must be public and use https. If both parties are in test countries,
+// http://localhost:PORT is allowed too. If private is true (--allow-private), any address is allowed.
 func (n *Network) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
 	t, err := n.VaultTransport(private)
 	testCountries := err == nil && own.Country().UserAssigned() && provider.Country().UserAssigned()
@@ -31,7 +31,7 @@ func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
 		next = n.Transport
 	}
 	t, err := next()
-	if n.session.OnCommandLine("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
+	if n.session.OnCommandLine("retry") { // with DCANN_RETRY, one dead vault would delay every command
 		t = n.WithRetries(t)
 	}
 	return gateTransport{t, n}, err

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// PassphraseEnvName is the environment variable with the passphrase for encrypted keys. There is no such flag, because other
-// users can see a command line.
+// PassphraseEnvName is the environment variable with the passphrase for encrypted keys. No flag takes the passphrase itself,
+// because other users can see a command line.
 const PassphraseEnvName = EnvPrefix + "PASSPHRASE"
 
 // PassphraseFlagHelp is the help text of --passphrase-file.

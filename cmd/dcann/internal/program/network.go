@@ -36,7 +36,7 @@ type Network struct {
 	background sync.WaitGroup
 }
 
-// Go runs work in the background. Close cancels its context.
+// Go runs the given function in the background, with a context that Close cancels.
 func (n *Network) Go(work func(context.Context)) {
 	n.background.Go(func() { work(n.life) })
 }

@@ -28,7 +28,7 @@ func TestFormatBytes(t *testing.T) {
 	}
 }
 
-// TestProgress checks that progress writes at most five times a second, and clears its line at the end.
+// The progress line is written at most five times a second, and is cleared at the end.
 func TestProgress(t *testing.T) {
 	t.Parallel()
 	var w bytes.Buffer

@@ -52,7 +52,7 @@ type Session struct {
 	TrustFile      string        // --trust
 	ProofWait      time.Duration // --proof-wait
 	Yes            bool          // --yes, for commands that prompt
-	Zone           ZoneFlags     // commands without these flags read only the environment
+	Zone           ZoneFlags     // read from the environment in commands that lack these flags
 
 	Outbox *wallet.Outbox // set once a writing command has opened it
 
@@ -64,7 +64,7 @@ type Session struct {
 	network Network
 	zone    sharedZone
 	saying  sync.Mutex
-	answers *bufio.Scanner // reads Stdin for Ask
+	answers *bufio.Scanner // reads Stdin for AskYesNo
 }
 
 // Command is the subset of cobra.Command that this package needs.

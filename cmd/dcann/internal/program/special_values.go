@@ -93,7 +93,7 @@ func valueWarning(f *pflag.Flag) string {
 	return ""
 }
 
-// checkUnambiguous rejects a number that has two likely readings, and names both.
+// checkUnambiguous rejects a number that has two likely meanings. The error states both.
 func checkUnambiguous(valueType, typed string) error {
 	number := input.TrimSpaceAndQuotes(typed)
 	if valueType == "float64" && dotBeforeThreeDigits.MatchString(number) {

@@ -19,14 +19,14 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// OutputKind is the kind of an output path. It determines which existing files may be replaced, and whether - means standard output.
-// A command declares its output paths, and the root command checks them before it runs.
+// OutputKind is the kind of an output path. It determines which existing files may be replaced, and whether "-" means standard
+// output. A command declares its output paths, and the root command checks them before that command runs.
 type OutputKind string
 
 // The kinds of output paths.
 const (
 	NewFile     OutputKind = "new file"                    // never replaces a file
-	NewOrStdout OutputKind = "new file or standard output" // like NewFile, but also accepts -
+	NewOrStdout OutputKind = "new file or standard output" // like NewFile, but also accepts "-"
 
 	// Each of these replaces only an earlier file of its kind, or an empty one.
 	ResultsFile OutputKind = "result of a list"
@@ -152,8 +152,8 @@ func (s *Session) AddOutputPath(t OutputKind, path string, args []string) error 
 	return cmp.Or(err, t.Check(path))
 }
 
-// checkNotInput returns an error if path is also an input of the command: standard input, the value of a file flag, or one of
-// inputs.
+// checkNotInput returns an error if path is also an input of the command: standard input, the value of a file flag, or one of the
+// additional paths given.
 func (s *Session) checkNotInput(path string, inputs ...string) error {
 	out, err := os.Stat(path)
 	if err != nil || path == StdoutPath || !out.Mode().IsRegular() {

@@ -20,8 +20,8 @@ var earlierFiles = map[OutputKind]*regexp.Regexp{
 	SampleFile:  regexp.MustCompile(`^HTTP/1\.\d 201 `),
 }
 
-// recognises reports whether a file that begins with start is of kind t, or blank. A crash can leave a file empty or full of
-// zeros.
+// recognises reports whether a file is of kind t or blank, judging by its first bytes. Blank means empty or full of zeros, as a
+// crash can leave a file.
 func (t OutputKind) recognises(start []byte) bool {
 	blank := len(start) < keyfile.MaxBytes && len(bytes.Trim(start, "\x00\r\n")) == 0
 	return blank || earlierFiles[t].Match(start)
@@ -31,7 +31,8 @@ func (t OutputKind) recognises(start []byte) bool {
 var secretLine = regexp.MustCompile(
 	`(?m)^\s*(-----BEGIN [A-Z ]*PRIVATE KEY-----|AGE-SECRET-KEY-|PuTTY-User-Key|PRIVATE\+KEY\+|dcann-recovery-\d)`)
 
-// isSecret reports whether a file that begins with start contains a private key, encrypted or not, or a recovery sheet.
+// isSecret reports whether a file contains a private key, encrypted or not, or a recovery sheet. It is given the file's first
+// bytes.
 func isSecret(start []byte) bool {
 	key, err := keyfile.Parse(start)
 	encryptedKey := errors.Is(err, keyfile.ErrEncrypted) && len(start) < keyfile.MaxBytes && !keyfile.IsEncryptedToAgeKey(start)

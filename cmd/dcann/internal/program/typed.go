@@ -122,8 +122,8 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 	return line.String(), err
 }
 
-// clean normalises a string flag's value. It passes most unparsable values through, so that the command, which knows what else
-// the flag accepts, can reject them. Free text and file names are not changed.
+// clean normalises a string flag's value. It returns most unparsable values unchanged, because only the command knows what else
+// the flag accepts, and can reject them. Free text and file names are not changed.
 func clean(f *pflag.Flag, typed string) (string, error) {
 	if typed == "" {
 		return "", nil

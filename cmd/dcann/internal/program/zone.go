@@ -22,8 +22,8 @@ type ZoneFlags struct {
 // AddTo adds --zone and --zone-root. Several commands may share them.
 func (z *ZoneFlags) AddTo(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
 
-// set returns the flag set, creating it if needed, so that a command without these flags can still read their environment
-// variables.
+// set returns the flag set, and creates it if needed. Even a command that has not registered these flags can therefore read their
+// environment variables.
 func (z *ZoneFlags) set() *pflag.FlagSet {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)

@@ -63,8 +63,8 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
-// AwaitZone waits for a refresh in progress to end, and ignores its result. Commands that write call it, because they need the
-// zone only to verify their proof. AwaitZone stops the refresh from retrying, so that a zone outage cannot delay the removal of a
+// AwaitZone waits for a refresh in progress to end, and ignores its result. It is for commands that write, which need the zone
+// only to verify their proof. AwaitZone stops the refresh from retrying, so that a zone outage cannot delay the removal of a
 // stolen key.
 func (s *Session) AwaitZone(ctx context.Context) error {
 	s.zone.optional.Store(true)
@@ -152,7 +152,7 @@ func (s *Session) newFollower() (*federation.Follower, error) {
 	zones := filepath.Join(string(s.Wallet), "zones")
 	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
 	followed, _ := os.ReadDir(zones)
-	for _, entry := range followed { // keep using the zone's cache if --zone-root is a later root
+	for _, entry := range followed { // reuse the cache that already has this root, even if it began with an older one
 		if d := federation.Dir(filepath.Join(zones, entry.Name())); d.HasRoot(c.Root) {
 			c.Dir = d
 		}

@@ -23,7 +23,7 @@ func serverCommands() commands {
 	return all
 }
 
-func addApplicationServers(*program.Session, *cobra.Command, bool) {} // included in serverNames
+func addApplicationServers(*program.Session, *cobra.Command, bool) {} // the application servers' stubs come from serverNames
 
 func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
 

@@ -20,7 +20,7 @@ type Warning string
 
 func (w Warning) Error() string { return string(w) }
 
-// CheckResult is the result of Check.
+// CheckResult is the result of CheckConfigFile.
 type CheckResult struct {
 	File     string   `json:"file"`
 	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
@@ -108,8 +108,8 @@ func sameFile(a, b string) bool {
 }
 
 // fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises,
-// and the next is Kind.IdentifyingSettings. Ties are broken by the settings that have a short environment variable
-// (Kind.HasShortEnvName), so that a file with "http" matches a node rather than a resolver.
+// and the next is Kind.IdentifyingSettings. Ties go to the kind for which more of the settings have a short environment variable
+// (Kind.HasShortEnvName). A file with "http" therefore matches a node rather than a resolver.
 func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {

@@ -8,8 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// A settings file is exactly one YAML document. Settings after a second --- would otherwise be ignored without a
-// message.
+// A settings file must be exactly one YAML document. Without that rule, settings after a second "---" would be silently ignored.
 func TestSettingsFileMustBeOneValidYAMLDocument(t *testing.T) {
 	t.Parallel()
 

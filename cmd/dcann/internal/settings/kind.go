@@ -29,9 +29,9 @@ type Kind struct {
 	OrgSetting string
 
 	DefaultAddress string        // the default listen address; if empty, listening is optional
-	UsesListenFlag bool          // the setting is named "listen", with the alias "http"; by default it is the reverse
+	UsesListenFlag bool          // "listen" is the setting and "http" its alias; if false, the reverse
 	Grace          time.Duration // the default of --shutdown-grace
-	FewConnections bool          // not public: only logs and followers connect
+	FewConnections bool          // the server is not public, so few clients connect
 
 	Ballast      int  // see server.Process
 	WaitsForDisk bool // see server.Process
@@ -130,7 +130,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 		lines.Close()
 		os.Exit(program.ExitUnavailable)
 	}
-	SetDefaultLogger(p.Log) // otherwise, libraries that use the default logger would block on stderr
+	SetDefaultLogger(p.Log) // libraries use the default logger, which must not block on stderr
 	return program.ClassifyConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
 }
 
@@ -143,7 +143,7 @@ func (s *Settings) checkReadyFile() error {
 	return nil
 }
 
-// open opens the server. The checks that may fail run first, before anything is written.
+// open runs all checks first, so that nothing is written if one fails, and then opens the server.
 func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
 	s.Session.Keyring().UseServerAgentTimeout()
 	if err := s.Role.Load(s); err != nil {

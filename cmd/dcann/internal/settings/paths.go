@@ -86,8 +86,8 @@ func pathFrom(dir, path string) string {
 // unexpanded matches a path's prefix, up to and including the first element that a shell would expand.
 var unexpanded = regexp.MustCompile(`^(?:~|(?:.*?/)??\$[A-Za-z_]|.*?\$\{\w+\})[^/]*`)
 
-// checkPaths rejects a path that contains ~ or a shell variable, because the server would create a new, empty directory with that
-// literal name. Expanding it would not be safe either: a service and its operator have different home directories.
+// checkPaths rejects a path that contains "~" or a shell variable, because the server would create a new, empty directory with
+// that literal name. Expanding the path would not be safe either: a service and its operator have different home directories.
 //
 // A path that exists literally is accepted, because earlier releases have stored data under such names.
 func checkPaths(f *pflag.Flag, dir, value string) (err error) {

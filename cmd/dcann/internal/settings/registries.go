@@ -65,7 +65,7 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 }
 
 // LoadTrust reads a server's trust file, its zone's root file, or both. With only a trust file, the returned Config has no Root,
-// and the nodes function selects the nodes to query.
+// and the given callback selects the nodes to query.
 func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
 	nodes trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
 	zone, err := LoadZone(a, flags)

@@ -81,7 +81,7 @@ func withoutSecrets(value string) string {
 	}
 
 	rest, query, hasQuery := strings.Cut(rest, "?")
-	if strings.Contains(query, "@") { // the ? or the @ may be part of a password
+	if strings.Contains(query, "@") { // the "?" or the "@" may be part of a password
 		return scheme + "://" + hidden
 	}
 	if at := strings.LastIndex(rest, "@"); at >= 0 {

@@ -149,12 +149,12 @@ func privileged(addresses []string) bool {
 	})
 }
 
-// unitQuote quotes text as one word of a unit file, where % is special.
+// unitQuote quotes text as one word of a unit file, in which "%" is special.
 func unitQuote(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
 }
 
-// QuoteUnitArgs quotes command-line arguments for a unit file. It also escapes $, which is special in arguments but not in the
+// QuoteUnitArgs quotes command-line arguments for a unit file. It also escapes "$", which is special in arguments but not in the
 // program's path.
 func QuoteUnitArgs(arguments ...string) string {
 	var words []string

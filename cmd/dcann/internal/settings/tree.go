@@ -20,7 +20,7 @@ type YAMLMapping struct {
 	dir  string // base directory for relative paths
 }
 
-// Set implements pflag.Value. It never fails, since pflag would print the text.
+// Set implements pflag.Value. It never fails, because pflag's error message would include the text, which may contain secrets.
 func (t *YAMLMapping) Set(text string) error { *t = YAMLMapping{text: text}; return nil }
 
 func (*YAMLMapping) String() string { return "" }

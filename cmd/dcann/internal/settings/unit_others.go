@@ -19,8 +19,8 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 	/var/lib/dcann-revocations /var/lib/dcann-zone /etc/dcann/checkpoint-key.pem /etc/dcann/key.pem
 	/var/backups/dcann /var/backups/dcann-connector /var/backups/dcann-gate`)
 
-// defaultUser returns the user named after the unit. If the node's user owns the data directory, it returns that user instead,
-// because no other user could start the server.
+// defaultUser returns the user named after the unit. If the node's user owns the data directory, defaultUser returns the node's
+// user instead, because no other user could start the server.
 func (u Unit) defaultUser() string {
 	if info, err := os.Stat(u.Data); err == nil && fileowner.UserName(fileowner.Of(info)) == nodeUnit {
 		return nodeUnit

@@ -68,7 +68,7 @@ call the cluster version "level".`,
 
 // nextVersion retries clusterVersionFor for up to contactTimeout, because a new leader may not have heard from all members yet.
 func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint32, limit string, err error) {
-	reached := false // adminrpc.Client already retries an unresponsive node
+	reached := false // retry only if the node responded; adminrpc.Client retries the other failures
 	policy := retry.Policy{For: contactTimeout, First: 100 * time.Millisecond,
 		If: func(error) (bool, time.Duration) { return reached, 0 }}
 	err = retry.Run(ctx, policy, func() (err error) {
@@ -82,9 +82,9 @@ func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint3
 	return seen, next, limit, err
 }
 
-// clusterVersionFor returns the highest cluster version that all members support, but never less than the current one. The limit
-// result explains what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the leader has not
-// heard from a member recently.
+// clusterVersionFor returns the highest cluster version that all members support, but never less than the current one. It also
+// returns a text that explains what prevents a higher version. The error's kind is Unavailable if there is no leader, or if the
+// leader has not heard from a member recently.
 func clusterVersionFor(o wire.Overview) (next uint32, limit string, err error) {
 	if o.Leader == "" || len(o.Nodes) == 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+

@@ -158,7 +158,7 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	return accreditOne(ctx, o, key, asked)
 }
 
-// readUpdate reads the organisation's signed update, if an argument names such a file. It must be the only argument.
+// readUpdate reads the organisation's signed update, if an argument names such a file. That file must be the only argument.
 func readUpdate(args []string) (update *registry.Operation, found bool, err error) {
 	for _, arg := range args {
 		update, found, err = readUpdateFile(arg)
@@ -237,7 +237,8 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
 		return err
 	}
-	// Sign the approval for the head that the operator saw. A change to the record during the prompt is then not accredited.
+	// Sign the approval for the head that the operator saw, so that it does not cover a change made to the record during the
+	// prompt.
 	o.epoch = decision.Epoch
 	return o.send(ctx, key, e.ID, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
 		return o.sign(at, e.ID, e.Head)

@@ -18,10 +18,10 @@ import (
 var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-z0-9]*)`)
 
 // reviewedHeads returns the operation IDs in row that identify the reviewed version of the record. Each must equal the current
-// head. The lost result is true if the row should contain an ID but does not.
+// head. It returns lost=true if the row should contain an ID but does not.
 //
 // If there is no head column, it returns every operation ID in the row. Requiring only one to match would be unsafe: an applicant
-// could sign a change in advance, and put its ID in the contact cell, which the applicant controls.
+// could sign a change in advance, and put that change's ID in the contact cell, which the applicant controls.
 func reviewedHeads(columns []string, row table.Row) (heads []string, lost bool) {
 	if i := headColumn(columns, row); i >= 0 {
 		heads = opIDsIn(row.Cell(i))
@@ -42,8 +42,9 @@ func opIDsIn(text string) (ids []string) {
 	return ids
 }
 
-// headColumn returns the index of the queue's "head" column, or -1. An operator's own "Head" column may name a person. So another
-// spelling of the heading counts only if the cell contains an operation ID, or if the row comes from the queue.
+// headColumn returns the index of the queue's "head" column, or -1. An operator's own spreadsheet may have a "Head" column that
+// names a person. A heading that is not exactly "head" therefore counts only if the cell contains an operation ID, or if the row
+// comes from the queue.
 func headColumn(columns []string, row table.Row) int {
 	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 		return i

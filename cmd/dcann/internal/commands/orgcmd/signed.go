@@ -87,8 +87,8 @@ type statusSearch struct {
 	inPolicy bool // a policy has listed the key
 }
 
-// foundKey reports whether the log shows that the key is an accreditation key. A status signed by the key is enough evidence,
-// because a policy that listed the key may be missing. An upgraded registry's log omits the policies that ended before the log
+// foundKey reports whether the log shows that the key is an accreditation key: either a policy lists the key, or the key has
+// signed a status. The second case is needed for an upgraded registry. Its log omits the policies that ended before the log
 // began, but includes the statuses signed under them.
 func (q *statusSearch) foundKey() bool { return q.inPolicy || len(q.found) > 0 }
 

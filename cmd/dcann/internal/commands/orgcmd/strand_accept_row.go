@@ -47,8 +47,8 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult
 	return lists.FailedResult(it.Text, err), nil
 }
 
-// strandLimit returns the quota error in err if it reports the per-strand limit, which it recognises by the passport's head in
-// the error. It returns nil for the per-address rate limit and all other errors.
+// strandLimit returns the quota error in err if the per-strand limit was exceeded. Only that error contains the passport's head.
+// For the per-address rate limit and all other errors, strandLimit returns nil.
 func strandLimit(err error) error {
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
 		return e
@@ -107,8 +107,9 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 
 func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
 
-// inForce reports whether the last statement, which may be nil, is still in force. It must match content, and be signed with the
-// command's key, which the provider must still use. If in doubt, inForce returns false, so that the registry decides.
+// inForce reports whether the last statement, which may be nil, is still in force. The statement must have the given content, and
+// must be signed with the command's key. The provider must still use that key. If in doubt, inForce returns false, so that the
+// registry decides.
 func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
 	if last == nil || last.Accepted != *content.Accepted {
 		return false

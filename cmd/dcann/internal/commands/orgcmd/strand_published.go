@@ -105,10 +105,10 @@ type publication struct {
 	err  error
 }
 
-// await waits until the registry has published all its stored changes, once per registry. Otherwise a bundle could show an
-// acceptance that was withdrawn a moment ago.
+// await waits until the registry has published all its stored changes, once per registry. Without this wait, a bundle could show
+// an acceptance that was withdrawn a moment ago.
 func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
-	base := c.Base() // changes if the client fails over to another node
+	base := c.Base() // read once, as it changes if the client fails over to another node
 	wait := &publication{done: make(chan struct{})}
 	if stored, begun := p.publications.LoadOrStore(base, wait); begun {
 		earlier := stored.(*publication)

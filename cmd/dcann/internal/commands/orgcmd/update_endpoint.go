@@ -1,7 +1,7 @@
 package orgcmd
 
-// This file probes a provider's new first endpoint before "dcann org update" signs the change. Clients use no other endpoint, so
-// a typo there takes all customers offline.
+// This file probes a provider's new first endpoint before "dcann org update" signs the change. Clients use only the first
+// endpoint, so a typo in it takes all customers offline.
 
 import (
 	"context"
@@ -79,7 +79,8 @@ func probe(ctx context.Context, s *program.Session, endpoint string) error {
 		return err
 	}
 
-	// --ca replaces the system CAs, for the registry's sake. A gate usually has a public certificate, so try both sets of CAs.
+	// --ca is meant for the registry, and replaces the system CAs. A gate usually has a public certificate, so try both sets of
+	// CAs.
 	err = probeWith(ctx, config, endpoint)
 	if s.CA != "" && cause.Of(err) == cause.CertificateUntrusted {
 		return probeWith(ctx, new(tls.Config), endpoint)

@@ -116,8 +116,8 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 		}
 		sayWhatBecomesFinal(&opts.change, at)
 
-		// Dropping the key that signs this operation is harmless, because the user evidently still has it. Dropping a weaker key
-		// suggests a lost device.
+		// Dropping the key that signs this operation is harmless, because the user evidently still has it. Dropping a key that is
+		// weaker than the signing one suggests that a device was lost.
 		rank := before.Rank(at.Key.Public().Multikey())
 		if opts.change.Unsigned != "" {
 			rank = 0

@@ -52,8 +52,8 @@ func findDestination(ctx context.Context, s *program.Session, source *client.Cli
 	return nil, err
 }
 
-// checkAcceptsPassports verifies that the new registry accepts incoming passports. Once the source has closed a passport, the
-// move cannot be undone.
+// checkAcceptsPassports verifies that the new registry accepts incoming passports. The check must come first, because a move
+// cannot be undone once the source registry has closed the passport.
 func checkAcceptsPassports(ctx context.Context, destination *client.Client, to registry.Country) error {
 	who, err := destination.Registry(ctx)
 	switch {

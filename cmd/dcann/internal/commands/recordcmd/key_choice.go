@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// KeyChoice holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no default,
-// because a stolen device signs with the same keys as its owner.
+// KeyChoice holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no default:
+// a thief signs with the owner's own keys, so the command cannot tell a theft from a mistake.
 type KeyChoice struct {
 	Rotation, Remove []string
 	Keep             bool
@@ -44,9 +44,9 @@ func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *re
 	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
 }
 
-// EditRecoveryDraft calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation,
-// the user must choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the flags make no
-// choice.
+// EditRecoveryDraft calls EditKeys on a draft that undoes operations. If the draft restores a key that signed an undone
+// operation, the user must choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the flags
+// make no choice.
 func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
@@ -65,8 +65,8 @@ func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Repl
 	return c.RejectCompromisedKeys(s, d.Record, signers, listed)
 }
 
-// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. The suspect keys are
-// the rotation keys among signers, and any of the listed keys that can still sign in r.
+// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. Two groups are
+// suspect: the rotation keys in signers, which signed the undone changes, and those of the listed keys that can still sign in r.
 func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
 	if c.Keep {
 		PrintRemainingKeys(s, listed, r)

@@ -102,7 +102,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 		return nil
 	}
 	if c.CheckpointSigner, err = s.Session.Keyring().ReadPrivateKey(c.CheckpointKey); err != nil {
-		c.CheckpointKey = "" // keeps forecast from reporting the same error
+		c.CheckpointKey = "" // so that r.forecast does not report the same error
 		return errtag.Usagef("checkpoint-key: %w", err)
 	}
 	return nil

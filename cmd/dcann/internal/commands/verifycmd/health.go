@@ -132,7 +132,7 @@ type serverHealth struct {
 	URL      string   `json:"url"`
 	Ready    bool     `json:"ready"`
 	Warnings []string `json:"warnings"`
-	Problem  string   `json:"problem,omitzero"` // why it is not ready
+	Problem  string   `json:"problem,omitzero"` // why the server is not ready
 
 	readiness.ServerInfo
 }

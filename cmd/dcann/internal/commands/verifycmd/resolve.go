@@ -33,7 +33,7 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	s.Zone.AddTo(f)
 }
 
-// prover calls open to create the Prover. The open function wraps proving.New or proving.NewForList. If responses should not be
+// prover creates the Prover with the given callback, which wraps proving.New or proving.NewForList. If responses should not be
 // verified, prover returns cli.ErrNoTrustFile.
 func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, error)) (*proving.Prover, error) {
 	var hint registry.Country

@@ -203,8 +203,8 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	return key, program.ClassifyConfigError(err)
 }
 
-// currentLog returns the log that the registry currently signs. A restored node reports the old log's key until its first leader
-// starts the new log. The client must make linearizable reads, which wait for that leader.
+// currentLog returns the log that the registry currently signs. c must make linearizable reads, which wait for a leader, because
+// a restored node reports the old log's key until its first leader starts the new log.
 func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logDescription, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {
@@ -241,9 +241,9 @@ func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logD
 	return logDescription{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
 }
 
-// unconfirmedLog returns the newest log that the nodes report, for use when no leader can confirm the log. At least one node must
-// report that no restore is pending, and no node may report the opposite. It queries all nodes, because a node from before a
-// restore may still be running.
+// unconfirmedLog returns the newest log that the nodes report, for use when no leader can confirm the log. It queries all nodes,
+// because a node from before a restore may still be running. At least one node must report that no restore is pending, and none
+// may report a pending restore.
 func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (logDescription, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))

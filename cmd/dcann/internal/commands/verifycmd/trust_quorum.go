@@ -29,11 +29,12 @@ const (
 		"other countries' logs. To require them, give this country a trust file of its own"
 )
 
-// fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the voters'.
-// It also returns a notice for the user, which may be empty.
+// fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the one that
+// the registry's voters use. It also returns a notice for the user, which may be empty.
 //
-// A node can only strengthen a file: fitQuorum adds the registry's witnesses to a file that has none, and changes no other file.
-// A file with several countries gets no witnesses and stays weaker, because one country's quorum would reject the others' proofs.
+// What a node reports can only strengthen a file: fitQuorum adds the registry's witnesses to a file that has none, and changes no
+// other file. The exception is a file with several countries. It gets no witnesses, and so keeps a weaker quorum, because one
+// country's quorum would reject the other countries' proofs.
 func fitQuorum(file string, log logDescription) (fitted, notice string, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {

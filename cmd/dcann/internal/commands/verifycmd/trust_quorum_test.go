@@ -43,7 +43,7 @@ func TestTrustFileIsRejectedIfQuorumIsTooWeak(t *testing.T) {
 	)
 	for name, test := range map[string]struct {
 		own, stated, checkpoint string
-		want                    string // if empty, the "own" file is expected unchanged
+		want                    string // if empty, the "own" file must stay unchanged
 		moreLogs, notice        string
 		err                     error
 	}{

@@ -100,7 +100,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 	return key, logKey, nil
 }
 
-// lists reports whether the entry has the given key as an accreditation key or a checkpoint key.
+// lists reports whether the given key is one of the entry's accreditation keys or checkpoint keys.
 func lists(entry *board.CountryChangeRequest, key string) bool {
 	return slices.Contains(entry.Accreditation, jws.Multikey(key)) ||
 		slices.ContainsFunc(entry.Logs, func(l federation.Log) bool { return l.Key == key })

@@ -94,7 +94,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
 		defer beside.Close()
-		_ = beside.Lock() // otherwise concurrent signers overwrite each other's signature
+		_ = beside.Lock() // without the lock, concurrent signers could overwrite each other's signatures
 
 		p, err := readProposal(args[0])
 		if err != nil {

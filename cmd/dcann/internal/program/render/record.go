@@ -187,7 +187,7 @@ func FormatKeyUses(list []registry.Use) string {
 	return strings.Join(texts, ", ")
 }
 
-// FormatStatus returns a record's status for display. If an organisation's record is active, Status returns its accreditation status
+// FormatStatus returns a record's status for display. If an organisation's record is active, it returns the accreditation status
 // instead. An organisation therefore shows as active only while it is accredited.
 func FormatStatus(r wire.Record) string {
 	if r.Organisation != nil && r.Status == registry.Active {

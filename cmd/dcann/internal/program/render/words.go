@@ -20,8 +20,8 @@ func DescribeOfferReward(o *grant.Offer) string {
 	return o.Consideration.String()
 }
 
-// ShowTable prints list as JSON, or as a table with one row per element. The head argument holds the tab-separated headings,
-// which are not printed for an empty list.
+// ShowTable prints list as JSON, or as a table with one row per element. The tab-separated column headings in head are printed
+// only if the list is not empty.
 func ShowTable[T any](s *program.Session, list []T, head string, row func(T) []string) error {
 	return s.Show(list, func(w io.Writer) { WriteTable(w, list, head, row) })
 }

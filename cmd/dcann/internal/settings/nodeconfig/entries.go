@@ -15,7 +15,8 @@ import (
 )
 
 // splitEntries splits values that hold several comma-separated entries, as in an environment variable. An entry may itself
-// contain commas, as "50,000" and court references do. So a comma is a separator only if beginsEntry accepts the text after it.
+// contain commas, for example in "50,000" or in the reference of a court order. A comma is therefore a separator only if
+// beginsEntry accepts the text after it.
 func splitEntries(values []string, beginsEntry func(string) bool) (entries []string) {
 	for _, value := range values {
 		value = strings.Trim(input.TrimSpaceAndQuotes(value), ",")

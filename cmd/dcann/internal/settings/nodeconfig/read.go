@@ -50,7 +50,7 @@ func InputFiles(path string) ([]string, error) {
 	return files, nil
 }
 
-// ParseConfig is like ReadConfig, but reads the contents from a reader. The file need not exist at path yet.
+// ParseConfig is like ReadConfigFromFileOnly, but reads the contents from a reader. The file need not exist at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
 	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFromYAML(flags, text, path) })
 	return s.Config, err
