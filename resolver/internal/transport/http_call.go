@@ -63,7 +63,7 @@ func (t *httpCall) fail() {
 func (t *httpCall) decides() bool { return !t.status().failed }
 
 func (t *httpCall) run(ctx context.Context, r *http.Request) {
-	defer func() { t.panicked = recover() }() // Sender.RoundTrip re-panics on the caller's goroutine
+	defer func() { t.panicked = recover() }() // HedgingTransport.RoundTrip re-panics on the caller's goroutine
 
 	t.response, t.err = t.roundTrip(ctx, r)
 	if t.err != nil {

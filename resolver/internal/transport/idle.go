@@ -10,8 +10,8 @@ import (
 // This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only
 // slow, so the node would look dead for as long as it is slow.
 
-// idleStretch is the maximum factor by which a request's idle timeout may exceed Sender.IdleTimeout. The stretched timeout is
-// capped at hangsAfter.
+// idleStretch is the maximum factor by which a request's idle timeout may exceed HedgingTransport.IdleTimeout. The stretched
+// timeout is capped at hangsAfter.
 const idleStretch = 5
 
 // idleState tracks a node's idle timeouts. Node.mu guards it.
