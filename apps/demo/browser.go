@@ -39,7 +39,7 @@ func noRedirect(*http.Request, []*http.Request) error {
 	return http.ErrUseLastResponse
 }
 
-// get sends a request from Alice's browser. token may be empty.
+// get sends a request from Alice's browser. The token may be empty.
 func (b *browser) get(ctx context.Context, url, token string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -51,7 +51,7 @@ func (b *browser) get(ctx context.Context, url, token string) (*http.Response, e
 	return b.client.Do(request)
 }
 
-// fetch returns the body of a response, and an error unless the status is want.
+// fetch returns the body of a response, and an error unless the response has the wanted status.
 func (b *browser) fetch(ctx context.Context, url string, want int) (string, error) {
 	answer, err := b.get(ctx, url, "")
 	if err != nil {

@@ -17,8 +17,8 @@ const (
 "de":{"title":"Erspartes erfundener Personen","age":"Alter in Jahren","value":"Erspartes in EUR"}}}`
 )
 
-// startCoalition registers a coalition, starts its server, and sets $club. Simulated members then join in the background;
-// s.joined waits for them. Call stop before stopping the servers.
+// startCoalition registers a coalition, starts its server, and sets $club. Simulated members then join in the background, and
+// s.joined waits for them. Call the returned function before stopping the servers.
 func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 	free, err := freeAddresses(1)
 	if err != nil {

@@ -49,7 +49,7 @@ var envVariables = [][2]string{
 	{"shop_p256_key", "$dir/shop-p256.pem"}, {"export WALLET_URL", "$wallet_url"},
 	{"grant_provider", "$grant_provider"}, {"grant_name", "$grant_name"}, {"grant_nonce", "$grant_nonce"},
 	{"vault_pid", "$vault_pid"}, {"vault2_pid", "$vault2_pid"},
-	{"nodes", "$xz"}, // DCANN_REGISTRY stays a single URL, because programs append paths to it
+	{"nodes", "$xz"}, // all nodes' URLs; DCANN_REGISTRY holds only one, because programs append paths to it
 }
 
 // writeEnv writes the demo's settings twice: first as JSON, at the given path plus ".json", and then as a shell script at the

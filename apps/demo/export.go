@@ -80,8 +80,8 @@ func (o *orders) writeExport() error {
 	return os.WriteFile(o.sh.vars["orders"], export, 0o600)
 }
 
-// importExport converts the export into record files in $records. The importer needs Node.js, which the demo does not require, so
-// without Node.js importExport writes the files directly.
+// importExport converts the export into record files in $records. The importer needs Node.js, which is optional for the demo. If
+// Node.js is missing, importExport writes the files directly.
 func (o *orders) importExport(ctx context.Context) error {
 	o.sh.vars["records"] = o.sh.path("records")
 	if exec.CommandContext(ctx, "node", "-e", `process.exit(+(parseInt(process.versions.node) < 22))`).Run() != nil {

@@ -106,7 +106,7 @@ func (h *handover) invite(file string) error {
 }
 
 // The demo's closing text lists the URLs to open: the registry's first, and then those of the applications. The README shows the
-// same lookup with its response.
+// lookup in closingLookup, together with its response.
 const (
 	closingHead = `
 The demo keeps running until you press Ctrl-C.

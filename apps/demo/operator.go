@@ -16,7 +16,7 @@ import (
 )
 
 // withoutSocket is a flag for "dcann cluster init". By default, the admin socket is a Unix socket in the node's data directory,
-// but the demo's path may be too long for that. setAdminAddresses gives each node a TCP port instead.
+// but the demo's path may be too long for a Unix socket. setAdminAddresses gives each node a TCP port instead.
 const withoutSocket = "--set=admin=off"
 
 var adminSetting = regexp.MustCompile(`(?m)^admin: .*$`)

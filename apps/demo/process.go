@@ -64,8 +64,7 @@ func (n *process) start() error {
 	started := make(chan error)
 	ended := make(chan struct{})
 	go func() {
-		// The kernel ends the child when the thread that started it ends. So that thread must live as long as
-		// the child.
+		// The kernel ends the child when the thread that started the child exits, so that thread must live as long as the child.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
@@ -119,7 +118,7 @@ const (
 	exitUnavailable = 3
 )
 
-// why returns the last log line of an exited process as an error. The error's kind matches the exit code.
+// The "why" method returns the last log line of an exited process as an error. The error's kind matches the exit code.
 func (n *process) why() error {
 	text, err := os.ReadFile(n.log)
 	if err != nil {

@@ -188,7 +188,7 @@ func (s *servers) newFollower(name string, args ...string) *process {
 		args: slices.Concat(args, []string{"--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
-// register creates and accredits an organisation, and stores its DID in the shell variable whose name is given by id. It returns
+// register creates and accredits an organisation, and stores its DID in the shell variable that the id argument names. It returns
 // once the registry can prove the accreditation.
 func (s *servers) register(ctx context.Context, id, name, country, flags string) (err error) {
 	at := " --registry $" + country + patiently

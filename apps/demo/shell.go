@@ -60,7 +60,7 @@ func (sh *shell) runAll(ctx context.Context, lines ...string) error {
 	return nil
 }
 
-// alice prints commands, and runs them with Alice's wallet.
+// The alice method prints commands, and runs them with Alice's wallet.
 func (sh *shell) alice(ctx context.Context, lines ...string) error {
 	return sh.tell(ctx, asAlice, lines...)
 }

@@ -70,8 +70,8 @@ func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder s
 	return p, nil
 }
 
-// RemoveFolder deletes the folder at path, as if its holder had done so. It revokes the folder's grants, unless the holder has
-// moved to another vault. If the folder has live grants and the gate cannot get a proof of the passport, RemoveFolder changes
+// RemoveFolder deletes the folder at path, as if its holder had deleted it. The folder's grants are revoked, unless the holder
+// has moved to another vault. If the folder has live grants and the gate cannot get a proof of the passport, RemoveFolder changes
 // nothing and fails with grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
 func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
 	return g.folders.RemoveAt(ctx, path)
@@ -96,23 +96,24 @@ func (g *Gate) SetCustomerBlocked(ctx context.Context, passport registry.ID, blo
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
-// RemoveFile removes a file permanently, including its versions in the trash. The route is the folder's path and the file's name,
-// joined by "/".
+// RemoveFile removes a file permanently, including its versions in the trash. The route argument is the folder's path and the
+// file's name, joined by "/".
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.Remove(ctx, route) }
 
 // RotateTokenSecret replaces the secret that protects access tokens, for example after the store has leaked. It takes about a second.
 // When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
 func (g *Gate) RotateTokenSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
-// PromoteRestoredStore declares that this gate's restored or copied store permanently replaces the original. Until it is called, Checks
-// warns, and background jobs delete nothing at an upstream or in shared blob storage such as a bucket. One call covers all gates
-// that share the store. PromoteRestoredStore is idempotent, and can take half a minute. It fails if the original gate is still running.
+// PromoteRestoredStore declares that this gate's restored or copied store permanently replaces the original. Until then,
+// Gate.Checks reports a warning, and background jobs delete nothing at an upstream or in shared blob storage such as a bucket.
+// One call covers all gates that share the store. PromoteRestoredStore is idempotent, and can take half a minute. It fails if the
+// original gate is still running.
 func (g *Gate) PromoteRestoredStore(ctx context.Context) error {
 	return g.ownership.PromoteCopyToOriginal(ctx)
 }
 
-// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. Files and grants from
-// earlier releases have no digests or checksums, so it adds those. The gate runs the same check slowly in the background: see
+// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds the digests
+// and checksums that files and grants from earlier releases lack. The gate runs the same check slowly in the background: see
 // Config.ScrubEvery.
 func (g *Gate) CheckIntegrity(ctx context.Context) error {
 	return damage.NewIntegrityCheck(g.damages).CheckAllFiles(ctx)
@@ -159,7 +160,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	// Include the latest traffic counts if possible. A backup must work even if the store is full.
 	_ = g.meter.Save(ctx)
 
-	// A backup must also work if the journal's disk has failed. A restore then uses the journal offset in the last heartbeat.
+	// Ignore the error, because a backup must work even if the journal's disk has failed. In that case, a restore uses the
+	// journal offset in the last heartbeat.
 	journalSize, _ := g.journal.Size()
 
 	// A value of 0 would mean that the store has no customer data, so use at least rollback.UnknownLastWriteTime (1).
@@ -171,8 +173,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 }
 
 // backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. The list always
-// includes "", the system's temporary directory, because a backup must work when the gate's own disk is full or has failed. In
-// many containers, however, that directory is read-only.
+// includes "", the system's temporary directory, because a backup must work when the gate's own disk is full or has failed. That
+// directory cannot be the only candidate, because it is read-only in many containers.
 func (g *Gate) backupTempDirs() []string {
 	if os.Getenv("TMPDIR") != "" || !g.config.HasRoom() {
 		return []string{"", g.config.TempDir}

@@ -85,7 +85,7 @@ func (g *Gate) startGrantFeed(ctx context.Context) {
 	})
 }
 
-// every runs work now, and again after each pause, until ctx is cancelled. It logs failures.
+// The "every" method calls the given function now, and again after each pause, until ctx is cancelled. It logs failures.
 func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context.Context) error) {
 	for {
 		if err := work(ctx); err != nil && ctx.Err() == nil {

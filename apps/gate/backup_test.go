@@ -63,7 +63,7 @@ func newBackupScene(t *testing.T) *backupScene {
 	return s
 }
 
-// restore restores a backup, and replays the journals whose contents are in revocations. If that succeeds, it starts the gate.
+// restore restores a backup, and replays the journals whose contents follow as arguments. If that succeeds, it starts the gate.
 func (s *backupScene) restore(backup []byte, revocations ...string) (gate.RestoreResult, error) {
 	var files []io.Reader
 	for _, text := range revocations {
@@ -162,8 +162,8 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 			},
 			// The journal has the unknown format 2.
 			{backup: string(s.backup), revocations: "dcann-revocations 2 x\n", wantText: "newer release"},
-			// The entry kind "later" is unknown. With a wrong checksum it is reported as damage, and with a correct one as coming
-			// from a newer release.
+			// The journal has an entry of the unknown kind "later". With a wrong checksum, the entry is reported as damage. With
+			// a correct checksum, it is reported as coming from a newer release.
 			{
 				backup:      string(s.backup),
 				revocations: "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n",

@@ -7,12 +7,12 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// Timeline returns the ID of the store's timeline. Backup retention uses it to avoid deleting one timeline's backups in favour of
-// another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins a new
-// timeline.
+// Timeline returns the ID of the store's timeline. Backup retention uses the ID to avoid deleting one timeline's backups in
+// favour of another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins
+// a new timeline.
 //
-// A gate that may be running on a copy of the database also begins a new timeline, and keeps it after PromoteRestoredStore. At such a
-// gate, the first call takes up to three seconds.
+// A gate that may be running on a copy of the database also begins a new timeline, and keeps that timeline after
+// PromoteRestoredStore. At such a gate, the first call of Timeline takes up to three seconds.
 func (g *Gate) Timeline(ctx context.Context) (string, error) {
 	branch, err := g.ownership.DatabaseBranch(ctx)
 	if err != nil {

@@ -87,7 +87,7 @@ func compare(b *testing.B, ours, reference func(round int) float64) {
 
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
-// fetch downloads and discards a file. token may be empty.
+// fetch downloads and discards a file. The token may be empty.
 func (s *scene) fetch(address, token string) {
 	r := must(http.NewRequest("GET", address, nil))
 	if token != "" {

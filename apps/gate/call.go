@@ -145,8 +145,8 @@ func (c *call) challenge(reason grant.Reason) string {
 }
 
 // Closing a connection with an unread request body resets the connection. A proxy that is still sending then loses the error
-// response, answers 502, and marks the gate as down. So the gate drains the body: a short one before it sends the error, and a
-// long one afterwards.
+// response, answers 502, and marks the gate as down. To prevent the reset, the gate drains the body. It drains a short body
+// before sending the error, and a long body afterwards.
 const (
 	shortBody     = 256 << 10
 	lingerTimeout = 10 * time.Second

@@ -210,8 +210,8 @@ var (
 	termsForm = regexp.MustCompile(`^(https://[a-z0-9][a-z0-9.:-]*([/?#][!#-;=?-\[\]-~]{0,255})?)?$`)
 )
 
-// Validate checks the settings without applying defaults. It therefore rejects a limit of 0, which an operator could mean as
-// either "none" or "no limit".
+// Validate checks the settings without applying defaults. It rejects a limit of 0, which an operator could mean as either "none"
+// or "no limit".
 func (s Settings) Validate() error {
 	largest := max(s.Places, s.Files, s.Bytes, s.Grants, s.Deposits, s.FileBytes, s.AppendFiles, s.AppendBytes)
 	switch {

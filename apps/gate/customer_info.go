@@ -52,8 +52,8 @@ type Customer struct {
 	Months []Usage `json:"months"` // oldest first; omits months with neither traffic nor data
 }
 
-// BillingStatusInMonth returns the customer's status for billing a month, such as 2026-07. A Status other than "active" or "left" is returned
-// unchanged. For those two, the result is "left" if the customer was away for the whole month, and "active" otherwise.
+// BillingStatusInMonth returns the customer's status for billing a month, such as 2026-07. If Status is "active" or "left", the
+// result is "left" if the customer was away for the whole month, and "active" otherwise. Any other Status is returned unchanged.
 func (c Customer) BillingStatusInMonth(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status

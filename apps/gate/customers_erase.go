@@ -11,7 +11,8 @@ import (
 )
 
 // ErrFilesMayRemain means that an upstream may still hold the files of an erased customer or a removed folder. Either the
-// upstream cannot list folders, or it has failed the gate's test. The wrapping error names the folders.
+// upstream cannot list folders, or it has failed the test with which the gate checks its listings and deletions. The wrapping
+// error names the folders.
 var ErrFilesMayRemain error = files.ErrFilesMayRemain
 
 type EraseResult struct {
@@ -27,13 +28,13 @@ type EraseResult struct {
 // Erase ends a customer's grants, and permanently removes their folders, files, trash, grants, receipts, profile and usage. It
 // also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. After a restore,
 // replaying the revocation journal erases the customer again. After a failure the customer stays blocked, and background
-// maintenance finishes the erase. ErrFilesMayRemain means that the gate has done all it can. Each call returns that error until
-// ConfirmFoldersDeleted is called.
+// maintenance finishes the erase. The error ErrFilesMayRemain means that the gate has done all it can. Each call returns that
+// error until ConfirmFoldersDeleted is called.
 //
 // If the customer has moved away, their grants are not revoked, but stopped: they fail with grant.StrandGone. To know whether the
 // customer has moved, the gate needs a fresh proof of the passport. During an outage of the passport's registry, Erase deletes
-// the files and fails, and the gate finishes the erase once the registry responds. If the response proves nothing, all grants are
-// stopped.
+// the files and fails, and the gate finishes the erase once the registry responds. If the registry responds without a valid
+// proof, all grants are stopped.
 //
 // Each gate has its own cache of records, so call Erase at every gate. Erase reports whether the stores had any data about the
 // customer.

@@ -124,7 +124,7 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 }
 
 // Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, which makes 70
-// bytes here. Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
+// bytes here. Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more bytes.
 func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 })
@@ -135,7 +135,7 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 			s.AdvanceClock(time.Hour)
 		}
 
-		// wait expects a quota error that names a time, and returns its RetryAfter.
+		// The wait helper expects a quota error that names a time, and returns the error's RetryAfter.
 		wait := func(err error) time.Duration {
 			s.wantReason(vault.Quota, err)
 			refusal, _ := errors.AsType[*grant.Error](err)
@@ -262,7 +262,7 @@ func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 	})
 }
 
-// rowsWith returns the keys of the rows whose key or value contains text, one per line.
+// rowsWith returns the keys of the rows whose key or value contains the given text, one per line.
 func rowsWith(rows storage.Rows, text string) (keys string) {
 	err := rows.Snapshot(context.Background(), func(r storage.Reader) error {
 		return r.Scan("", "", func(key string, value []byte) bool {

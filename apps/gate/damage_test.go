@@ -116,7 +116,8 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 	})
 }
 
-// Each case uploads c.was, and then replaces the blob's content with c.is behind the gate's back.
+// Each case uploads the content in its field "was", and then replaces the blob's content with its field "is", behind the gate's
+// back.
 func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var log bytes.Buffer

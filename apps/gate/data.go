@@ -69,8 +69,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 
 	// A name such as "é" has two Unicode spellings. A read matches the file under either spelling. A write matches the other
-	// spelling only if the request opts in. When older wallets move a strand, they copy both spellings as separate files, and
-	// neither copy may overwrite the other.
+	// spelling only if the request opts in. The opt-in exists because older wallets that move a strand copy both spellings as
+	// separate files, and neither copy may overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
@@ -188,7 +188,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	p := a.Row.Content.Permission
 
 	// Do not try the other Unicode spelling if the grant has shapes. Such a grant covers only certain kinds of records, and
-	// files.ServeFilteredByShape selects those by their exact names.
+	// files.ServeFilteredByShape selects their files by exact name.
 	if err == nil && len(p.Shapes) == 0 {
 		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
 	}

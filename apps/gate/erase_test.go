@@ -125,8 +125,8 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 			s.equal(trace+" is on disk", filesWith(data, trace) != "", true)
 		}
 
-		// Add many rows. Later writes may overwrite a few of the store's free pages by chance, but not this many. The test then
-		// passes only if the erase itself wipes them.
+		// Add many rows, so that the erase frees many of the store's pages. Later writes may overwrite a few free pages by
+		// chance, but not this many. The test therefore passes only if the erase itself wipes them.
 		s.noError(g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
 		cached := func() bool { // the cache is compressed, so filesWith cannot search it
 			key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))
@@ -217,8 +217,8 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 	})
 }
 
-// An erase removes the holder's folders first, and then the trash. If it is interrupted between the two, the provider can assign
-// a removed folder's path to another customer.
+// An erase removes the holder's folders first, and then the trash. If it is interrupted between those two steps, the provider can
+// assign a removed folder's path to another customer.
 func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)

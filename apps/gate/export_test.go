@@ -100,7 +100,7 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 }
 
 // CopyGrants fills the store with n grants for a benchmark. To make grant i, it finds the grant that tokenOf(i) belongs to, and
-// copies all its rows under a new name. The argument "sample" says for how many of the first copies it returns a token.
+// copies all that grant's rows under a new name. It returns tokens for the first copies, and the argument "sample" says how many.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)

@@ -105,7 +105,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 
 	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
-	// serving. That is safe, because the gate never accepts a permanent secret, and it retries this step in the background.
+	// serving. Continuing is safe, because the gate never accepts a permanent secret, and retries this step in the background.
 	if err := g.secrets.SaveKnownKeyTheft(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}

@@ -34,7 +34,7 @@ func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
 
-// domain is a transport that stands in for the company's web server, to which the gate posts notices.
+// The type "domain" is a transport that stands in for the company's web server, to which the gate posts notices.
 type domain http.HandlerFunc
 
 func (d domain) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -289,7 +289,7 @@ func TestRestoreRewindsGrantFeedOnlyToBackupTime(t *testing.T) {
 			return backup.Bytes()
 		}
 
-		// One receipt is older than the first backup, and two are older than the second. The last one will be lost.
+		// Three receipts are written: one before each of the two backups, and a last one that the restores will lose.
 		s.giveGrant(subscribed)
 		wait(2 * time.Minute)
 		older := backUp()

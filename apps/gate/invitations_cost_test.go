@@ -56,7 +56,7 @@ func TestInvitationBatchVerifiesEachParentFolderOnce(t *testing.T) {
 		perAccount, listings int64
 	}{
 		{"accounts/%d", 1, 0},
-		{"accounts/anna%d", 2, 0}, // the second request shows that the server does not ignore case
+		{"accounts/anna%d", 2, 0}, // the second request checks that the server is case-sensitive
 		{"accounts/Müller%d", 1, 1},
 	} {
 		t.Run(c.format, func(t *testing.T) {

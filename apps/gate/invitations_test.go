@@ -86,7 +86,7 @@ func TestInvitationListIsCheckedRowByRow(t *testing.T) {
 			{requestFor("two\nlines", "a/3"), "expected one line"},
 			{noClass, "needs a class"},
 			{wrongClass, "there is no such"},
-			{requestFor("3", "a/3", "a/2"), ""}, // the rejected rows above have not reserved their folders
+			{requestFor("3", "a/3", "a/2"), ""}, // the rejected requests above have not reserved their folders
 		}
 		var requests []gate.InvitationRequest
 		for _, row := range list {

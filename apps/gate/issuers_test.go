@@ -181,7 +181,7 @@ func TestRequestsForUnknownURLsShareRegistryLookups(t *testing.T) {
 			t.Errorf("20 unknown audiences caused %d lookups, want at most 2", lookups)
 		}
 
-		// A move within the same second is still noticed.
+		// Despite the limit on lookups, the gate notices a real move within the same second.
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
 		s.vault.Update()
 		s.equal("status", s.tokenStatus(newURL, newURL), http.StatusOK)

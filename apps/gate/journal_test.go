@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Each gate appends revocations, deletions and the like to a journal, a file outside its store. If the store is rolled back, as
-// by a restore or a failover, the gate replays its journal so that none of them is undone.
+// Each gate appends revocations, deletions and similar changes to a journal, a file outside its store. If the store is rolled
+// back, as by a restore or a failover, the gate replays its journal so that none of those changes is undone.
 
 // faultyRows is a store that a test can roll back to a snapshot, or make full.
 type faultyRows struct {
@@ -257,7 +257,7 @@ func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 
 			s.AdvanceClock(gate.KeepDeleted - time.Hour)
 			s.start("a")
-			s.AdvanceClock(2 * time.Hour) // replaying a delete restarts its four days in the trash
+			s.AdvanceClock(2 * time.Hour) // replaying a deletion resets the file's four days in the trash
 			check()
 		}
 	})

@@ -34,7 +34,7 @@ func exactProcessorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// measure runs work, and records its CPU time, wall time and allocations.
+// measure runs the given function, and records its CPU time, wall time and allocations.
 func (c costs) measure(work func()) {
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -158,7 +158,7 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 	original := ""
 	s.noError(s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
 		path := filepath.Join(root, name[:1], name)
-		if os.Link(original, path) != nil { // the first file, or one with too many links
+		if os.Link(original, path) != nil { // no original exists yet, or it has too many links
 			original = path
 			s.noError(os.WriteFile(path, nil, 0o600))
 		}

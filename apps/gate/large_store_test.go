@@ -25,7 +25,7 @@ import (
 
 // These tests check that routine work stays cheap at a gate with many customers, many files or a long journal.
 
-// scanCounter counts the scans of all accounts, whose keys begin with "a/".
+// scanCounter counts full scans of the account rows, whose keys begin with "a/".
 type scanCounter struct {
 	storage.Rows
 	scans atomic.Int64

@@ -56,7 +56,7 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 		check()
 
-		// The grant never works again, and its company can revoke it.
+		// The grant never works again, even if the strand is added back. Its company can revoke it.
 		s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
 		s.wantReason(grant.StrandGone, errOf(s.holder().Deposit(ctx, left)))
 		must(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(ctx, left.Name))

@@ -21,8 +21,8 @@ const (
 	PartJournal = rollback.PartJournal
 )
 
-// consentLife is how long Config.AcceptLoss stays valid. The store records each use of the setting, but that alone cannot prevent
-// reuse, because the store itself may be lost.
+// consentLife is how long Config.AcceptLoss stays valid. An expiry is needed to prevent reuse: the store records each use of the
+// setting, but the store itself may be lost.
 const consentLife = 24 * time.Hour
 
 // usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.

@@ -34,8 +34,8 @@ type auditedTransport struct {
 	fault  transportFault
 }
 
-// transportFault writes a faulty response. It is given the registry's current bundle without a cosignature, and then the most
-// recent cosigned bundle.
+// transportFault writes a faulty response. Its arguments after the writer are the registry's current bundle, without a
+// cosignature, and the most recent cosigned bundle.
 type transportFault func(w http.ResponseWriter, present, last []byte)
 
 func (a *auditedTransport) fail(record registry.ID, fault transportFault) {
@@ -110,7 +110,7 @@ func TestMaxProofAgeDuringRegistryOutage(t *testing.T) {
 				s.noError(s.read(s.holder()))
 				s.noError(errOf(deposit("after 3 minutes")))
 
-				// After 6 minutes, and until an hour, existing grants can still be used.
+				// From 6 minutes into the outage until one hour, existing grants can still be used.
 				s.AdvanceClock(3 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.holder()))
 				s.wantReason(grant.CountryUnreachable, errOf(deposit("after 6 minutes")))

@@ -21,8 +21,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A gate that is restored from a backup may share its bucket with the original, which may still be running. So the restored gate
-// is treated as a copy, and deletes nothing until the operator promotes it. A running gate writes a heartbeat to its bucket.
+// A gate that is restored from a backup may share its bucket with the original, which may still be running. To protect the
+// original's files, the restored gate is treated as a copy, and deletes nothing until the operator promotes it. A running gate
+// writes a heartbeat to its bucket.
 
 // heartbeatDir is a files directory that stores heartbeats as a bucket does. The e2e tests use a real bucket.
 type heartbeatDir struct {
@@ -52,7 +53,7 @@ func onHeartbeatDir(t *testing.T) storeScene {
 	})
 }
 
-// wantWarning checks whether one of the gate's readiness warnings contains text.
+// wantWarning checks whether one of the gate's readiness warnings contains the given text.
 func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 	s.Helper()
 	if got := strings.Join(warningsOf(g.Checks(s.Context())), "\n"); strings.Contains(got, text) != want {

@@ -16,8 +16,8 @@ import (
 )
 
 // afterRegistryRestore runs a test in which the registry, not the gate, is restored and loses a change that the gate has seen.
-// The test's backUp function backs the registry up, and returns a function that restores it. The test runs twice. After the
-// restore, requests go to the same gate in one run, and to a new gate on the same store in the other.
+// The test is given a backUp function, which backs the registry up and returns a function that restores the registry. The test
+// runs twice. After the restore, requests go to the same gate in one run, and to a new gate on the same store in the other.
 func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (restore func()))) {
 	t.Parallel()
 	for _, name := range []string{"same gate", "sibling"} {
@@ -90,7 +90,7 @@ func TestRolledBackRecordIsTrustedAfterNextUpdate(t *testing.T) {
 		restore()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
-		// One new update by the holder makes up for the three that were lost.
+		// One new update by the holder is enough, although three updates were lost.
 		s.alice.Update()
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
@@ -109,7 +109,7 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
 		restore()
 
-		// An update by the company itself does not lift the lost suspension.
+		// An update by the company itself does not lift the suspension that the registry has lost.
 		s.shop.Update()
 		s.ExpireCaches()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
@@ -121,8 +121,8 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 	})
 }
 
-// Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, just as it would without a
-// restore of the registry.
+// Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, just as it does for a
+// registry that was never restored.
 func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewWithRestorableRegistry(t)

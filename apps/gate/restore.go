@@ -28,8 +28,8 @@ const (
 // no files.
 //
 // o.Journals lists the revocation journals of all gates that have run since the backup. If a journal named in the backup is
-// missing, or is shorter than it was then, all grants are paused until their holders confirm them. The record of accesses since
-// the backup is lost, so they do not count against a grant's frequency limit.
+// missing, or is shorter than it was at the backup, all grants are paused until their holders confirm them. The record of
+// accesses since the backup is lost, so those accesses do not count against a grant's frequency limit.
 //
 // If a gate has used the bucket, Restore first watches the bucket for half a minute, and fails if that gate is still running.
 // Call Gate.PromoteRestoredStore once the restored gate replaces the original.
@@ -39,12 +39,12 @@ func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage
 	return backup.Restore(ctx, from, to, blobs, o)
 }
 
-// MigrateFromBackup is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the backup. No
-// writes are then lost, so holders get no warning of a loss. The path names the gate's revocation journal, which holds the
-// revocations made since the backup. The gate must start on the new stores with that same journal.
+// MigrateFromBackup is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the
+// backup. No writes are then lost, so holders get no warning of a loss. The path names the gate's revocation journal, which holds
+// the revocations made since the backup. The gate must start on the new stores with that same journal.
 //
-// Migrate rejects a backup that was made while the gate was writable, that refers to another journal, or that is older than the
-// gate's last write.
+// MigrateFromBackup rejects a backup that was made while the gate was writable, that refers to another journal, or that is older
+// than the gate's last write.
 func MigrateFromBackup(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, path string) (RestoreResult, error) {
 	return backup.Migrate(ctx, from, to, blobs, path)
 }

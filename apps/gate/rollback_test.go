@@ -139,8 +139,8 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 		bob := s.Passport()
 		s.loseAFile()
 
-		// Bob has no folder, but the rollback may have lost a folder of his, so he is told of the loss. Once he joins as a new
-		// customer, he is no longer told.
+		// Bob has no folder. He is still told of the loss, because the rollback may have lost a folder of his. Once he joins as a
+		// new customer, the gate stops reporting the loss to him.
 		s.equal("Bob's lost spans before he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
 		s.equal("Bob's lost spans after he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 0)

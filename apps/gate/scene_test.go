@@ -101,7 +101,7 @@ func (s *scene) wantReason(reason grant.Reason, err error) {
 // draft returns the default grant, unsigned: the shop may read Alice's purchases.
 func (s *scene) draft() grant.Content { return s.DraftGrant(s.vault, s.shop, s.path) }
 
-// giveGrant applies edit, which may be nil, to the default grant, and deposits the result.
+// giveGrant applies the edit function, which may be nil, to the default grant, and deposits the result.
 func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
 	s.Helper()
 	c := s.draft()

@@ -166,8 +166,8 @@ func (d caseInsensitiveDir) OpenFile(ctx context.Context, name string, flag int,
 	return d.Dir.OpenFile(ctx, d.find(name), flag, perm)
 }
 
-// The grant does not cover a file that is stored with capitals in its name, even if the upstream serves that file for the
-// lower-case name.
+// The grant does not cover a file that is stored with capitals in its name, even if the upstream returns that file when asked for
+// the lower-case name.
 func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})

@@ -28,8 +28,8 @@ import (
 // lossCheck checks whether one part of the gate's data is lost, and returns nil if it is not. It writes nothing.
 type lossCheck func(context.Context, rows.Store, Config) (*rollback.MissingData, error)
 
-// checkLoss runs the given check, and returns an error if it finds a loss that the provider has not accepted. If it finds any
-// loss, it goes on to check the files, so that the provider learns of all losses at once.
+// checkLoss runs the given check, and returns an error if the check finds a loss that the provider has not accepted. After any
+// loss, accepted or not, checkLoss also checks the files, so that the provider learns of all losses at once.
 func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
 	loss, err := find(ctx, g.store, g.config)
 	if loss == nil || err != nil {
@@ -57,7 +57,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if loss != nil {
 		err = g.consent.check(g.now(), []rollback.MissingData{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
-		g.consent.parts = []string{PartFiles} // assume lost upstream files, which startup checks cannot detect
+		g.consent.parts = []string{PartFiles} // assume the consent is for upstream files, whose loss startup cannot detect
 	}
 	if err != nil {
 		return err
@@ -133,8 +133,8 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Missing
 // store. It also returns the gate's last stored URL and key, which may be zero. It writes nothing to a store that it rejects, so
 // that a restore can still fill that store.
 func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.StoreInfo, last rows.Identity, _ error) {
-	// Read the heartbeat before the store. In the other order, a running gate could write a heartbeat in between, and its stamp
-	// would be newer than the transaction's view of the store.
+	// Read the heartbeat before the store. In the other order, a running gate could write a heartbeat in between, and that
+	// heartbeat's stamp would be newer than the transaction's view of the store.
 	lastHeartbeat, err := heartbeatAtStartup(ctx, c)
 	if err != nil {
 		return storeRow, last, err
@@ -150,7 +150,8 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewSecret()
 			t.Put(rows.KeyGate, storeRow)
-			// Becoming an owner of a restored store does not allow deleting files: rows.KeyCopy still forbids that at all gates.
+			// Owning a restored store does not let this gate delete files: the row at rows.KeyCopy still forbids deletions at all
+			// gates.
 			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseBranch(t, storeRow.StoreID()))
 		}
 
@@ -163,7 +164,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 }
 
 // heartbeatAtStartup returns the heartbeat in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is
-// down. After any other failure the gate starts, and Checks warns.
+// down. If reading the heartbeat fails for another reason, the gate starts, and Gate.Checks reports a warning.
 func heartbeatAtStartup(ctx context.Context, c Config) (ownership.Heartbeat, error) {
 	bucket, ok := c.Blobs.(storage.HeartbeatStore)
 	if !ok {

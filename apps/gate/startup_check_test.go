@@ -84,7 +84,7 @@ func noStores(c *gate.Config) {
 	noFiles(c)
 }
 
-// configWith returns the gate's configuration, with empty stores in place of the stores that drop clears.
+// configWith returns the gate's configuration. Each store that the given function clears is replaced with an empty one.
 func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
 	c := s.vault.Config
 	drop(&c)
@@ -300,7 +300,7 @@ func checkStaleMigrationRefused(s storeScene) {
 	writable, readOnly := s.vault.Config, s.vault.Config
 	readOnly.ReadOnly = true
 	writes := []func(){func() { s.giveGrant(nil) }, func() { s.invite(gate.Profile{}) }}
-	if writable.Blobs != nil { // file uploads count only without an upstream, where a migration would lose them
+	if writable.Blobs != nil { // an upload makes the backup stale only if there is no upstream to keep the file
 		writes = append(writes, func() { s.noError(s.put("b", "b")) })
 	}
 

@@ -44,7 +44,7 @@ type outcomes struct {
 // grantRefused returns the outcomes in which every action that needs a grant fails with r.
 func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
 
-// and returns a copy of o, overridden by the non-empty fields of more.
+// The "and" method returns a copy of o, overridden by the non-empty fields of its argument.
 func (o outcomes) and(more outcomes) outcomes {
 	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
 		cmp.Or(more.folder, o.folder), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
@@ -68,7 +68,7 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	s.strand = d
 }
 
-// retire sets the retirement time of r.Keys[key] to ago before now. Alice signs grants with key 0, and authenticates with key 1.
+// retire marks r.Keys[key] as retired the given duration ago. Alice signs grants with key 0, and authenticates with key 1.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
 	r.Update()
@@ -196,7 +196,7 @@ func TestAccessDecisionForEveryStateAndAction(t *testing.T) {
 				// Enter the state, and try each action.
 				state.enter(s)
 				s.ExpireCaches()
-				if s.Now().Sub(began) > gate.TokenLife { // otherwise keep the token that was issued before the state changed
+				if s.Now().Sub(began) > gate.TokenLife { // renew only an expired token, to test the one from before the state changed
 					shop = s.shopSession(g)
 				}
 
@@ -346,7 +346,8 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 		holder := s.holder()
 		s.noError(s.read(holder)) // an existing customer's record is cached, so it needs no lookup
 		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
-		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // does not reveal who is a customer
+		// A forged request for a customer gets the same error as the stranger did, so the error does not reveal who is a customer.
+		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder)))
 
 		// Limit the client's address to a single request. Revocations are exempt from the limit.
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6

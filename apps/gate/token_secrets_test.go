@@ -174,7 +174,7 @@ func TestStartupInvalidatesTokenSecretOfEarlierRelease(t *testing.T) {
 				s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
 				s.noError(s.read(s.holder()))
 
-				// A failover brings the old format back, and the running gate raises it again.
+				// A failover brings the old format back, and the running gate upgrades the store again.
 				rollBack(withReconnect)
 				s.wantSecret(permanent, http.StatusUnauthorized)
 				testkit.Eventually(t, "the format is raised", func() bool { return formatOf(s.scene, s.rows) == 3 })

@@ -46,7 +46,7 @@ func checkSpellings(s *scene) {
 	s.equal("NFC file of the pair", must(s.get(shop, typed+".txt")), "typed again")
 	s.noError(s.holder().Delete(ctx, s.path, typed+".txt"))
 
-	// An upload with Exact does not overwrite the other spelling.
+	// An upload with Exact set does not overwrite the other spelling.
 	exact := textUpload("copied")
 	exact.Exact = true
 	s.noError(s.holder().Put(ctx, s.path, typed+".txt", exact))

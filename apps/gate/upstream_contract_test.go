@@ -186,7 +186,7 @@ func (c *contractServer) list(w http.ResponseWriter, children map[string]int) {
 	_ = json.MarshalWrite(w, map[string]any{"contains": append([]map[string]any{}, contains...)})
 }
 
-// with runs fn under the server's lock, so that no request is served meanwhile.
+// The "with" method runs fn under the server's lock, so that no request is served meanwhile.
 func (c *contractServer) with(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

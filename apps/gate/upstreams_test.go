@@ -64,7 +64,8 @@ func checkFileNames(s *scene) {
 		}
 	}
 
-	// If the server is case-insensitive, it refused notes.txt above. Deleting that name must then not remove Notes.txt.
+	// If the server is case-insensitive, the upload of notes.txt above was refused. Deleting that name must then not remove
+	// Notes.txt.
 	if _, both := stored["notes.txt"]; !both {
 		if err := s.holder().Delete(s.Context(), s.path, "names/notes.txt"); err == nil {
 			s.Error("Delete of notes.txt succeeded, want an error: only Notes.txt exists")

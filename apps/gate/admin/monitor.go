@@ -48,7 +48,8 @@ type health struct {
 	at       time.Time
 }
 
-// NewMonitor returns a Monitor and registers its request metrics. dirs are the directories in which the gate creates files.
+// NewMonitor returns a Monitor and registers its request metrics. The remaining arguments are the directories in which the gate
+// creates files.
 func NewMonitor(metrics prometheus.Registerer, dirs ...string) *Monitor {
 	m := &Monitor{
 		dirs: dirs,
