@@ -131,7 +131,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			h.id = id
 		}, "but labels it as"},
 		{"a broken signature", func(h *history) {
-			// Change a character well before the end, because the last one holds only two bits of the signature.
+			// Change a character well before the end, because the last character holds only two bits of the signature.
 			text := []byte(h.page.Operations[0].Operation)
 			at := bytes.IndexByte(text, '~') - 10
 			if text[at] == 'A' {

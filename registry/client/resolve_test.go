@@ -301,7 +301,7 @@ func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name      string
-		last      string // the line for "last" during the first 15 s
+		last      string // the line for the identifier "last" during the first 15 s
 		cancelled bool
 		want      string
 		fails     bool
@@ -341,8 +341,8 @@ func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 	}
 }
 
-// requestsOf adds filler identifiers, so that Resolve sends one full request for each of the given ids. The given identifier
-// comes last in its request.
+// requestsOf returns the given IDs padded with filler IDs, so that Resolve sends each given ID at the end of its own full
+// request.
 func requestsOf(ids ...registry.ID) (list []registry.ID) {
 	for _, id := range ids {
 		list = append(list, slices.Repeat([]registry.ID{"other"}, wire.MaxResolve-1)...)

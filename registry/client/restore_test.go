@@ -61,7 +61,7 @@ func TestEventStreamDetectsDivergenceAfterRestore(t *testing.T) {
 		t.Errorf("without Parted: got %v, %v, want no events and a conflict", got, err)
 	}
 
-	// With the callback, the reader learns the last shared position, and the stream continues from there.
+	// With the callback, the reader learns the last position that survived the restore, and the stream continues after it.
 	follow.Parted = func(last wire.Cursor, why error) {
 		got = append(got, "forget after "+last.String())
 		if !errors.Is(why, registry.Conflict) {

@@ -31,7 +31,7 @@ func TestFailoverTiming(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 
-	// A healthy node responds with Forbidden, because no method retries that error.
+	// A healthy node responds with Forbidden, an error that no method retries.
 	healthy := refuseWith(registry.Forbidden)
 	down := refuseWith(registry.Unavailable)
 	silent, slow := delayed(time.Hour, healthy), delayed(21*s, healthy)

@@ -24,7 +24,7 @@ const (
 type Term struct {
 	IRI     string   // begins with PersonalDataPrefix or PurposePrefix
 	Label   string   // in English
-	Broader []string // IRIs of the broader terms; these can be outside this package
+	Broader []string // IRIs of the broader terms, which may be missing from this package
 	Special bool     // a special category in the sense of Article 9 of the GDPR
 }
 
@@ -68,7 +68,7 @@ func load(text string) map[string]Term {
 	terms := make(map[string]Term, len(rows))
 	for _, row := range rows[1:] {
 		t := Term{IRI: row[0], Label: row[1]}
-		if row[2] != "" { // Split would return one empty IRI
+		if row[2] != "" { // without this check, strings.Split would return one empty IRI
 			t.Broader = strings.Split(row[2], ";")
 		}
 		t.Special = len(row) > 3 && row[3] == "yes"

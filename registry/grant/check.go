@@ -141,8 +141,8 @@ func Check(g *Content, f *Facts) error {
 	return checkFrequency(g, f)
 }
 
-// CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate can reject a grant that has
-// ended without a registry lookup.
+// CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate needs no registry lookup to
+// reject a grant that has ended.
 func CheckScope(g *Content, f *Facts) error {
 	linksOnly := f.Path == "" && f.Action == "" && g.LinksAlone()
 	switch d := f.Deposit; {

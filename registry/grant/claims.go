@@ -118,7 +118,7 @@ var linkClaims = map[string]struct {
 		"some of street_address, postal_code, locality, region, country and formatted, each " + textForm, isAddress},
 }
 
-// withClasses returns p with the data classes of these claims added, because the company's accredited use must cover those
+// withClasses returns a copy of p that also has the data classes of these claims. The company's accredited use must cover those
 // classes too.
 func (p Permission) withClasses(claims []string) Permission {
 	for _, claim := range claims {

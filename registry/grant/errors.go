@@ -55,7 +55,8 @@ type Error struct {
 	// Cause holds the code that CauseCode returns. errors.Is ignores it.
 	Cause error
 
-	// RequestID is the ID under which the gate has logged the request, if its response gave a valid one. It is not in Detail.
+	// RequestID is the ID under which the gate has logged the request, if the gate's response had a valid ID. Detail does not
+	// include it.
 	RequestID string
 }
 
@@ -65,7 +66,7 @@ func (e *Error) Error() string { return e.Detail }
 func (e *Error) Unwrap() error { return e.Reason }
 
 // CauseCode returns a stable code for why the request failed, such as "disk-full". New codes may be added. An empty result means
-// that the cause is unknown: it may still be one that has a code.
+// that the cause is unknown, so it does not rule out any of the causes that have codes.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As find the cause code in Cause, for use within this module. It matches no other target.

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// jwt is a request or an assertion. Third-party libraries produce these, so they are parsed more leniently than
-// registry/DESIGN.md requires. That is safe because they are not stored, and are never identified by their hash.
+// jwt is a request or an assertion. Third-party libraries produce these JWTs, so they are parsed more leniently than the rules in
+// registry/DESIGN.md allow. That is safe because they are not stored, and are never identified by their hash.
 type jwt struct {
 	header struct {
 		Alg  string         `json:"alg"`
@@ -34,7 +34,7 @@ type registered struct {
 }
 
 // audience is the aud claim: a string, or an array of one string. A JWT with several audiences is rejected, because each audience
-// could replay it to the others.
+// could replay the JWT to the others.
 type audience string
 
 func (a *audience) UnmarshalJSON(data []byte) error {

@@ -58,7 +58,7 @@ func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 	plain := string(must(jws.DecodeBase64(strings.TrimSuffix(own, "~"))))
 	altered := jws.EncodeBase64([]byte(strings.Replace(plain, iban, "GB82WEST12345698765432", 1)))
 
-	// resign signs the attestation again with this typ and one replacement in its payload.
+	// The resign helper makes one replacement in the attestation's payload, and signs it again with this typ.
 	resign := func(typ, old, by string) string {
 		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
 		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
@@ -74,7 +74,7 @@ func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 		bare + strings.Repeat("~", 4096): "at most 4096",
 
 		resign(grant.TypGrant, "", ""):                                      "header.typ",
-		resign(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days", // exp, a second later
+		resign(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days", // moves exp a second later
 		resign(grant.TypAttestation, "urn:dcann:link:bank", "bank"):         "vct",
 		resign(grant.TypAttestation, "link:bank", "link:mobile") + own:      "has no claim",
 		resign(grant.TypAttestation, "substantial", "total"):                "assurance",

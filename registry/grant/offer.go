@@ -155,9 +155,8 @@ func (o *Offer) Check(company Party, now time.Time) error {
 	return o.Request().Check(company, now)
 }
 
-// VerifyAt checks only that the company signed the offer with a key that it had at the signing time. ring is the
-// keyring from the company's verified history. A company calls it before trusting its own offers file. The error's
-// kind is BadSignature.
+// VerifyAt checks only that the company signed the offer with a key that it had at the signing time. ring is the keyring from the
+// company's verified history. A company calls VerifyAt before trusting its own offers file. The error's kind is BadSignature.
 func (o *Offer) VerifyAt(ring registry.Keyring) error {
 	for _, k := range ring.At(o.Issued) {
 		if public, err := jws.ParseMultikey(string(k.Key)); err == nil && k.ID == o.jwt.keyID && o.message.Verify(public) == nil {
@@ -210,10 +209,10 @@ type OfferLine struct {
 }
 
 // CheckOffers validates each line of a company's offers file. It skips a byte order mark, empty lines and lines that start with
-// #. If several valid offers have the same ID, the first wins.
+// "#". If several valid offers have the same ID, the first wins.
 //
-// To bound the number of signature checks, it reads at most MaxOffers of the other lines, valid or not. If the file has more, the
-// result ends with an extra entry that says so.
+// To bound the number of signature checks, it checks at most MaxOffers lines, valid or not. Skipped lines do not count. If the
+// file has more lines to check, the result ends with an extra entry that says so.
 func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []OfferLine {
 	var all []OfferLine
 	number := 0

@@ -67,7 +67,7 @@ func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 }
 
 // CheckOffers validates each line of a company's offers file. The cases modify the example offer, whose company is accredited to
-// use purchase data for up to 90 days. offerWith with two empty strings leaves the payload unchanged.
+// use purchase data for up to 90 days. Passing two empty strings to offerWith leaves the payload unchanged.
 func TestInvalidOffersAreReported(t *testing.T) {
 	with := func(old, new string) string { return offerWith(shop, grant.TypOffer, old, new) }
 	forger := grant.Signer{ID: shop.ID, KeyID: shop.KeyID, Key: vault.Key}

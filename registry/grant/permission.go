@@ -41,8 +41,8 @@ type Permission struct {
 	Terms         *Terms             `json:"terms,omitzero"`
 	Consideration *Consideration     `json:"consideration,omitzero"`
 
-	// Shapes limits access to files that hold records of these shapes: see Shows. If Shapes is set, Since is the first month
-	// covered, such as "2026-01", or empty for all months.
+	// Shapes limits access to files that hold records of these shapes: see Shows. If Shapes is set, Since is the earliest month
+	// that may be accessed, such as "2026-01". An empty Since allows all months.
 	Shapes []string `json:"shapes,omitempty"`
 	Since  string   `json:"since,omitzero"`
 }
@@ -81,7 +81,7 @@ func (p Permission) Equal(o Permission) bool {
 }
 
 // Covers reports whether a strand with these classes may be granted. The strand must have at least one class, and p must include
-// all of them.
+// all of the strand's classes.
 func (p Permission) Covers(class []string) bool { return len(class) > 0 && subset(class, p.Class) }
 
 // within reports whether one of the accredited uses allows p for a grant with the given lifetime, in seconds.
@@ -113,7 +113,7 @@ func maxAccessesIn(f registry.Frequency, window registry.Days) int {
 	return f.N * int((window+f.Per-1)/f.Per)
 }
 
-// notAccredited returns an error that explains why none of the accredited uses allows p.
+// notAccredited returns an error that explains why p is not allowed by any of the accredited uses.
 func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, life int64) error {
 	for _, u := range uses {
 		if slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) {

@@ -22,8 +22,8 @@ type Ask struct {
 	Permission
 	Life        registry.Days // the grant's lifetime; the holder may shorten it
 	RedirectURI string        // on the company's accredited domain
-	State       string        // returned in the response; binds it to the browser's session
-	Nonce       string        // returned in the grant; binds it to this request
+	State       string        // returned in the response, to bind the response to the browser's session
+	Nonce       string        // returned in the grant, to bind the grant to this request
 
 	// Links are the identity links that the holder must disclose, at most one of each kind. For a links-only
 	// request, leave Actions, Class and Frequency empty.

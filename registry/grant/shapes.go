@@ -30,9 +30,9 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 	return m[1], m[2], m[3], true
 }
 
-// Shows reports whether p covers the named file in a strand. Without Shapes, p covers all files. With Shapes, it covers each
-// listed shape's current.ndjson, and its monthly files from Since onwards. The name must then match one of the forms of
-// SplitFileName exactly.
+// Shows reports whether p covers the named file in a strand. Without Shapes, p covers all files. With Shapes, p covers two kinds
+// of file for each listed shape: current.ndjson, and the monthly files from Since onwards. The name must then match one of the
+// forms of SplitFileName exactly.
 func (p Permission) Shows(name string) bool {
 	if len(p.Shapes) == 0 {
 		return true

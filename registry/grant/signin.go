@@ -68,7 +68,7 @@ func (a Ask) SignInAlone() bool {
 }
 
 // SignedIn returns the redirect URL that signs the holder in at the company. The signer must use one of the passport's grant
-// keys. g is the grant that covers the request, or nil if only a sign-in was requested. It returns the same errors as
+// keys. g is the grant that covers the request, or nil if only a sign-in was requested. SignedIn returns the same errors as
 // ParseSignIn.
 func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}

@@ -110,9 +110,9 @@ func TestAskCoveredByVectors(t *testing.T) {
 		return p
 	}
 
-	// CoveredBy checks whether an existing grant already gives everything that a request asks for. Each vector derives the
-	// request's Permission and the grant's from a common base. A vector may also add a bank link to the request, and list the
-	// claims that the grant discloses.
+	// CoveredBy checks whether an existing grant already gives everything that a request asks for. Each vector derives two
+	// Permissions from a common base, one for the request and one for the grant. A vector may also add a bank link to the
+	// request, and list the claims that the grant discloses.
 	for _, v := range vectors.Covers {
 		ask := grant.Ask{Permission: permission(v.Ask)}
 		g := grant.Content{Permission: permission(v.Grant)}

@@ -6,8 +6,8 @@ import (
 	"math/big"
 )
 
-// ErrExternalSigner means that an [ExternalKey]'s signer returned no valid signature. [PrivateKey.Sign] wraps it in its error.
-// The same call can succeed once the signer works again.
+// ErrExternalSigner means that an [ExternalKey]'s signer returned no valid signature. The error from [PrivateKey.Sign] then wraps
+// ErrExternalSigner. The same call can succeed once the signer works again.
 var ErrExternalSigner = errors.New("the key's signer failed")
 
 // ExternalKey returns a key whose secret is held outside this process, for example in a hardware module.

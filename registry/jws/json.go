@@ -29,7 +29,7 @@ var strictJSON = json.RejectUnknownMembers(true)
 // type if its member is required and may be zero. Member names come from the json tags.
 //
 // Some Go types need care. In a value of type any, integers become float64 and may lose digits. An array [N]T must have N
-// elements. A []byte field expects padded standard base64, which DESIGN never uses: use a string and [DecodeBase64].
+// elements. A []byte field expects padded standard base64, not the base64url that the registry uses: use a string and [DecodeBase64].
 // UnmarshalText and UnmarshalJSON methods are called as usual, and an *Error that they return keeps its kind.
 //
 // The error's kind is Invalid, and its message gives the location as a JSON pointer (RFC 6901). The caller must limit the size of

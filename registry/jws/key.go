@@ -138,8 +138,8 @@ func newEd25519(b []byte) (PublicKey, error) {
 		return PublicKey{}, invalid("the public key is not a point of the Ed25519 curve")
 	}
 
-	// SetBytes accepts y ≥ p, as the standard library does when it verifies, so check for that here. SetBytes also accepts x = 0
-	// with the sign bit set, but such points have order 1 or 2, and the subgroup check refuses them.
+	// SetBytes accepts y ≥ p, as the standard library's signature verification does, so reject that case here. SetBytes also
+	// accepts x = 0 with the sign bit set, but such points have order 1 or 2, and the subgroup check refuses them.
 	if !belowFieldPrime(b) {
 		return PublicKey{}, invalid("the public key is not the canonical encoding of its Ed25519 point: y is not below 2^255-19")
 	}

@@ -32,9 +32,9 @@ const pemType = "PRIVATE KEY"
 type PrivateKey struct {
 	public PublicKey
 	// The secret is held in a function so that fmt cannot print it. For an unexported field, fmt ignores String methods and
-	// prints the contents; with a wrong verb (%s) it even follows pointers. For a function it prints only the address.
+	// prints the contents. With a wrong verb, such as %s, fmt even follows pointers. For a function, it prints only the address.
 	secret func() secret
-	// If external is set, it signs, and the secret field is unused.
+	// external, if set, creates the signatures, and the secret field is unused.
 	external func(signingInput []byte) ([]byte, error)
 }
 
@@ -118,8 +118,8 @@ func newPrivateKey(key any) (PrivateKey, error) {
 }
 
 // PEM returns the key in the form that [ParsePrivateKey] reads. The bytes for a given key must never change, because wallets
-// derive a secret from them to distinguish decoys from strands (registry/wallet/decoys.go). The error's kind is Invalid for the
-// zero value and for an [ExternalKey].
+// derive a secret from those bytes, with which they distinguish decoys from strands (registry/wallet/decoys.go). The error's kind
+// is Invalid for the zero value and for an [ExternalKey].
 func (k PrivateKey) PEM() ([]byte, error) {
 	if k.IsExternal() {
 		return nil, invalid("the key %s is kept by an agent or a hardware module, but this use needs a key in a file", k.public)

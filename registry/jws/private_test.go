@@ -188,7 +188,8 @@ func TestPrintingPrivateKeyNeverRevealsSecret(t *testing.T) {
 	}
 }
 
-// badSigner returns a malformed signature or an error, as faulty hardware may. Sign must detect that.
+// badSigner returns a malformed signature or an error, as faulty hardware may. The package's Sign function must detect both
+// faults.
 type badSigner struct {
 	PrivateKey
 	sig []byte

@@ -19,9 +19,9 @@ import (
 //   - On the Montgomery form v² = u(u²+Au+1), doubling is an isogeny to E': Y² = X(X²-2AX+A²-4), followed by
 //     its dual ψ: (X,Y) ↦ (Y²/4X², …). p is in 2E, the image of ψ, if and only if u is a square. Then X =
 //     A+2u+2v/√u and Y = 2X√u are a point q of E' with ψ(q) = p or -p.
-//   - p is in 8E if and only if q is in the group that ψ maps there. This group consists of 4E' and its sums
+//   - p is in 8E if and only if q is in the preimage of 8E under ψ. This group consists of 4E' and its sums
 //     with (0,0), since the kernel of ψ is O and (0,0). It has index 4 in E'. So it is the group of all
-//     points whose pairing with a point S of order 4 is one, provided that this holds for (0,0).
+//     points whose pairing with a point S of order 4 is one, provided that the pairing of (0,0) is one too.
 //   - The points S with 2S = (A+2,0) have the tangents Y = λ(X-A-2) with λ = ±√(A+2)±2. So their pairing with
 //     q is ((Y-λ(X-A-2))²/(X-A-2)) to the power of (P-1)/4. At (0,0) the base is -λ²(A+2), which is a fourth
 //     power for one of √(A+2)±2. The code uses that λ.

@@ -131,8 +131,8 @@ func TestInteroperatesWithJWX(t *testing.T) {
 				secret = key.secret().p256
 			}
 
-			// jwx produces a high s in half of its ES256 signatures. Sign until both a high and a low s have occurred. Forty
-			// signatures in a row with the same form are too unlikely to be chance.
+			// jwx produces a high s in half of its ES256 signatures. Sign until both a high and a low s have occurred. Give up
+			// after forty signatures of the same form, which is too unlikely to be chance.
 			for high, low, tries := 0, 0, 0; low == 0 || high == 0 && alg == ES256; tries++ {
 				if tries == 40 {
 					t.Fatalf("%d high and %d low of %d signatures", high, low, tries)

@@ -111,16 +111,16 @@
 //
 // While the registry accepts new writes, it must still be able to prove the published map, and the sealed map that is waiting for
 // cosignatures. The in-memory tree is immutable, so an older [Map] is just a value that the caller still holds. Below that tree,
-// a row keeps the versions that these maps need, and drops the others when it is next written (see [Row.WithOpening]). Nothing has to be
-// cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the newest map. Update can then roll it back to
-// the published map, given the subjects that have changed since.
+// a row keeps the versions that these maps need, and drops the others when it is next written (see [Row.WithOpening]).
+// Nothing has to be cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the newest map. Update can
+// then roll it back to the published map, given the subjects that have changed since.
 //
 // A registry does this with each batch:
 //
-//	log, segments := log.Append(leaves...)                  // store the tile segments
-//	opening = row.At(size).Next(leaf)                       // for each leaf, in order
-//	row = row.With(newSize, opening, published, sealed)     // once for each subject: store the row
-//	m, err = m.Update(newSize, changes, rows, saveBucket)   // all in one database batch
+//	log, segments := log.Append(leaves...)                       // store the tile segments
+//	opening = row.At(size).Next(leaf)                            // for each leaf, in order
+//	row = row.WithOpening(newSize, opening, published, sealed)   // once for each subject: store the row
+//	m, err = m.Update(newSize, changes, rows, saveBucket)        // all in one database batch
 //
 // Commit the batch before the next Update, which reads the rows that this batch wrote. So a seal should be the last entry of its
 // batch.

@@ -125,10 +125,10 @@ func (l Leaf) Bytes() []byte { return l.b[:] }
 
 func (l Leaf) Type() Type { return Type(l.b[atType]) }
 
-// Subject returns the map key of the subject that the leaf changes. A seal has no subject: see Seal.
+// Subject returns the map key of the subject that the leaf changes. A seal has no subject: see AsSeal.
 func (l Leaf) Subject() Key { return Key(l.b[atSubject:]) }
 
-// Seq returns the leaf's sequence number within its subject, starting at 0. For a seal, see Seal.
+// Seq returns the leaf's sequence number within its subject, starting at 0. For a seal, see AsSeal.
 func (l Leaf) Seq() uint64 { return binary.BigEndian.Uint64(l.b[atSeq:]) }
 
 // Time returns the registry time in milliseconds since 1970.

@@ -77,7 +77,7 @@ func TestUnneededRowVersionsAreDropped(t *testing.T) {
 	t.Parallel()
 	opening := func(n uint64) Opening { return Opening{Count: n, Status: Active} }
 
-	// With takes the log size of the new version, its opening, and the older sizes that must stay readable.
+	// WithOpening takes the log size of the new version, its opening, and the older sizes that must stay readable.
 	row := Row(nil).WithOpening(10, opening(1))
 	row = row.WithOpening(20, opening(2), 15, 19)
 	row = row.WithOpening(30, opening(3), 15, 25)

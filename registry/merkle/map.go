@@ -33,8 +33,8 @@ type Rows interface {
 	Next() (Key, Row, error)
 }
 
-// SaveBucketFunc stores a bucket's hash under its name, which has 1 to 33 bytes. If h is zero, it deletes the entry instead. It must
-// not retain name.
+// SaveBucketFunc stores a bucket's hash under the bucket's name, which has 1 to 33 bytes. If h is zero, it deletes the entry
+// instead. It must not retain name.
 type SaveBucketFunc func(name []byte, h Hash) error
 
 // Change sets a subject's new opening. The zero Opening removes the subject from the map.
@@ -73,11 +73,11 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 }
 
 // Update returns the map for another log size. The changes must list every subject whose opening differs at that size, once each,
-// in ascending key order. The rows must still contain the versions for m, and may already contain the changes. If save is not
-// nil, Update calls it for each bucket that changed.
+// in ascending key order. The rows must still contain the openings that m uses, and may already contain the changes. If save is
+// not nil, Update calls it for each bucket that changed.
 //
-// The new size may be smaller than m's. The openings are then those that [Row.At] returns for that size. A node uses this at
-// startup, to roll the newest map back to the published one.
+// The new size may be smaller than m's. The openings are then those that [Row.At] returns for that size. A node passes a smaller
+// size at startup, to roll the newest map back to the published one.
 //
 // The error's kind is Invalid if the changes are not sorted, and Damaged if the rows do not match m.
 func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucketFunc) (Map, error) {

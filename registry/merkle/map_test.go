@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// clusteredKeys generates keys that often share long prefixes, so that buckets split deep in the tree, and single bits matter.
+// clusteredKeys generates keys that often share long prefixes. Buckets then split deep in the tree, and single bits matter.
 var clusteredKeys = rapid.Custom(func(t *rapid.T) Key {
 	k := rapid.SampledFrom([]Key{{}, {0: 0x80}, {31: 1}, Key(slices.Repeat([]byte{0xff}, 32))}).Draw(t, "near")
 	k[rapid.IntRange(0, 31).Draw(t, "byte")] ^= rapid.Byte().Draw(t, "xor")

@@ -10,8 +10,9 @@ const (
 // stepSize is the length of one step in a proof's path: a bit index and the sibling subtree's hash.
 const stepSize = 1 + 32
 
-// Prove returns the proof of a subject's opening, or of its absence, which VerifyMapProof verifies. The rows must still contain the
-// versions for this map. They can come from any database snapshot that was taken while Row.WithOpening was still keeping those versions.
+// Prove returns the proof of a subject's opening, or of its absence. VerifyMapProof verifies the proof. The rows must still
+// contain the openings that this map uses. They can come from any database snapshot that was taken while Row.WithOpening was
+// still keeping those openings.
 //
 // The error's kind is Damaged if the rows do not match the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
@@ -103,9 +104,9 @@ func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
 		len(proof), form)
 }
 
-// checkPath checks that the steps lead from the root to the leaf node whose key is "end" and that has the given value. It also
-// checks that the key k takes the same path. If both keys were in the map, the path would have a step at the first bit in which
-// they differ.
+// checkPath checks that the steps lead from the root to the leaf node with the key "end" and the given value. It also checks that
+// the key k takes the same path. If k differs from "end", that proves k absent: were both keys in the map, the path would branch
+// at the first bit in which they differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",

@@ -9,8 +9,8 @@ type Row []byte
 
 const versionSize = 8 + openingSize
 
-// At returns the subject's opening in the map of the first size leaves. It is the zero Opening if the subject
-// had no leaf yet. The row must still have that version: see With.
+// At returns the subject's opening in the map of the first size leaves. It is the zero Opening if the subject had no leaf yet.
+// The row must still have that version: see WithOpening.
 func (r Row) At(size int64) Opening {
 	for ; len(r) >= versionSize; r = r[versionSize:] {
 		if r.size() <= size {
@@ -23,8 +23,8 @@ func (r Row) At(size int64) Opening {
 // size returns the log size of the row's newest version.
 func (r Row) size() int64 { return int64(binary.BigEndian.Uint64(r)) }
 
-// WithOpening returns a new row in which o is the opening from this log size on. The "kept" arguments are the log sizes of the older
-// maps that must stay provable. With drops the versions that none of these maps needs.
+// WithOpening returns a new row in which o is the opening from this log size on. The "kept" arguments are the log sizes of the
+// older maps that must stay provable. WithOpening drops the versions that none of these maps needs.
 func (r Row) WithOpening(size int64, o Opening, kept ...int64) Row {
 	row := make(Row, 0, (1+len(kept))*versionSize)
 	row = o.append(binary.BigEndian.AppendUint64(row, uint64(size)))

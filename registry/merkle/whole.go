@@ -52,8 +52,8 @@ func (s *slab[T]) add(item T) link {
 
 func (m *InMemoryMap[T]) Len() int { return int(m.subjects.n) }
 
-// Edit returns pointers to a subject's opening and extra data, which the caller may modify until it calls Root. Both are zero for
-// a new subject, and the caller must then set the opening.
+// Edit returns pointers to a subject's opening and extra data, which the caller may modify until it calls Root. For a new
+// subject, both values are zero, and the caller must set the opening.
 func (m *InMemoryMap[T]) Edit(k Key) (*Opening, *T) {
 	if m.Len() == 0 {
 		m.top = ^m.subjects.add(entry[T]{key: k})

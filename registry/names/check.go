@@ -65,8 +65,8 @@ func Check(name string) error {
 // other than names.
 func CheckText(text string) error { return check(text, space) }
 
-// check rejects characters of any kind below the lowest allowed one, "from". Two exceptions are always accepted: single spaces
-// inside the text, and joiners that affect rendering.
+// check rejects each character whose kind is lower than the argument "from", with two exceptions: it accepts single spaces inside
+// the text, and joiners that affect rendering.
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {
@@ -91,9 +91,9 @@ func wrong(i int, c rune, what string) error {
 // raYa is the Bengali sequence for the "ra" in "র‍্যাব". Without the joiner, the same letters render as the "rya" in "কার্য".
 var raYa = []rune("\u09b0\u200d\u09cd\u09af")
 
-// joins reports whether the joiner at i affects rendering (UAX 31, section 2.3). A zero-width joiner does so after a virama and
-// in raYa. A zero-width non-joiner does so between a virama and a letter, and between two Arabic letters that would otherwise
-// join.
+// joins reports whether the joiner at i affects rendering (UAX 31, section 2.3). A zero-width joiner has an effect after a
+// virama, and in the sequence raYa. A zero-width non-joiner has an effect between a virama and a letter, and between two Arabic
+// letters that would join without it.
 func joins(text []rune, i int) bool {
 	if i == 0 {
 		return false
@@ -116,7 +116,8 @@ func joins(text []rune, i int) bool {
 // The class.scripts bits for Latin, and for the two scripts whose letters resemble Latin ones.
 const latin, cyrillic, greek = 1 << 0, 1 << 1, 1 << 2
 
-// checkWord checks that the characters of a word may be combined. at is the word's offset in the name, for error messages.
+// checkWord checks that the characters of a word may be combined. The argument "at" is the word's offset in the name, for error
+// messages.
 func checkWord(word []rune, at int) error {
 	const every = 1<<len(scriptNames) - 1
 	together := uint32(every) // the scripts common to all characters
@@ -153,7 +154,7 @@ func checkWord(word []rune, at int) error {
 	return nil
 }
 
-// ordinal reports whether the ª or º at i ends a number or an abbreviation, as in "1.º", "2ª" and "Nº".
+// ordinal reports whether the "ª" or "º" at index i ends a number or an abbreviation, as in "1.º", "2ª" and "Nº".
 func ordinal(word []rune, i int) bool {
 	kindAt := func(i int) kind {
 		if i < 0 || i >= len(word) {

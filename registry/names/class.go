@@ -5,8 +5,8 @@ import "slices"
 // kind says whether a character is allowed in names, and if not, why not.
 type kind uint8
 
-// The character kinds, in the same order as in generate.mjs. Names may contain characters of the kind letter and of all kinds
-// listed after it.
+// The character kinds, in the same order as in generate.mjs. Names may contain characters whose kind is "letter" or any later
+// kind.
 const (
 	unassigned   kind = iota // not assigned in Unicode 17
 	control                  // including line breaks

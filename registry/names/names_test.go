@@ -137,11 +137,11 @@ func TestNormalize(t *testing.T) {
 		"plain":               "plain",
 		"Socie\u0301te\u0301": "Soci\u00e9t\u00e9",
 		"\u00e9":              "\u00e9",
-		// The order of two marks above a letter matters.
+		// If two marks are above a letter, their order matters.
 		"u\u0308\u0304": "\u01d6",
 		"\u00fc\u0304":  "\u01d6",
 		"u\u0304\u0308": "\u1e7b",
-		// The order of one mark above a letter and one below it does not matter.
+		// If one mark is above a letter and the other below it, their order does not matter.
 		"a\u0301\u0328":      "\u0105\u0301",
 		"\u00e1\u0328":       "\u0105\u0301",
 		"a\u0328\u0301":      "\u0105\u0301",

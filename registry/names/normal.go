@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// forms holds the compositions and separations tables as maps, for Unicode normalisation.
+// forms holds the two Unicode normalisation tables, compositions and separations, as maps.
 type forms struct {
 	parts map[rune][]rune
 	whole map[[2]rune]rune
@@ -29,9 +29,9 @@ var letters = sync.OnceValue(func() forms {
 // firstMark is the lowest code point that can combine with a preceding character.
 const firstMark = 0x300
 
-// Normalize returns name in Unicode normalisation form NFC, which composes a letter and its marks into one character where possible.
-// Some keyboards and file systems write "é" as two characters, which looks the same but is a different string. For characters
-// that Check rejects, the result may differ from NFC.
+// Normalize returns name in Unicode normalisation form NFC, which composes a letter and its marks into one character where
+// possible. Some keyboards and file systems write "é" as two characters. That looks the same as the single character, but is a
+// different string. For characters that Check rejects, the result may differ from NFC.
 func Normalize(name string) string {
 	if !strings.ContainsFunc(name, func(c rune) bool { return c >= firstMark }) {
 		return name

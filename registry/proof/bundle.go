@@ -244,8 +244,9 @@ func (e *Entry) leaves() uint64 {
 	return 1
 }
 
-// SkipTo drops the entries for the record's first "from" leaves, which the client has already verified. It does nothing if that
-// would split an entry. The dropped entries need no check, because Verify compares the client's own history with the map.
+// SkipTo drops the entries for the record's first "from" leaves, which the client has already verified. It does nothing if "from"
+// falls between two leaves of one entry. The dropped entries need no check, because Verify compares the client's own history with
+// the map.
 func (h *History) SkipTo(from uint64) {
 	at := h.From
 	rest := h.Entries

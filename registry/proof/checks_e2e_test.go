@@ -23,7 +23,7 @@ import (
 )
 
 // This file tests that each of the verifier's checks is needed to reject some test vector. A check is a condition that leads to
-// an error, or one operand of || in such a condition. The test compiles the package once, with each check wrapped in a call of
+// an error, or one operand of "||" in such a condition. The test compiles the package once, with each check wrapped in a call of
 // checkFails.
 
 const (
@@ -105,7 +105,7 @@ func accepts(verify func() error) bool {
 	return verify() == nil
 }
 
-// instrumentVerifier returns the file for go's -overlay, and the names of all checks.
+// instrumentVerifier returns the overlay file for "go test -overlay", and the names of all checks.
 func instrumentVerifier(t *testing.T) (overlay string, checks []string) {
 	dir := t.TempDir()
 	replaced := map[string]string{}

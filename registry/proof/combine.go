@@ -16,7 +16,7 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both.sum = sha256.Sum256(slices.Concat(t.sum[:], other.sum[:]))
 	both.keysSum = sha256.Sum256(slices.Concat(t.keysSum[:], other.keysSum[:]))
 
-	// Names in a trust file contain no spaces, so the names generated here cannot collide with them.
+	// The names generated here contain spaces, so they cannot collide with the names in a trust file, which have none.
 	renamed := map[string]string{none: none}
 	for name := range other.groups {
 		renamed[name] = name + " (2)"
@@ -46,8 +46,8 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	return &both
 }
 
-// IsFirstQuorum is like IsQuorum, but for the result of a.WithWitnessesOf(b) it tests only a's quorum. It is the same as IsQuorum
-// if a requires no cosignature, or if t did not come from WithWitnessesOf.
+// IsFirstQuorum is like IsQuorum, but if t is the result of a.WithWitnessesOf(b), it tests only the quorum of a. It is the same
+// as IsQuorum if that quorum requires no cosignature, or if t did not come from WithWitnessesOf.
 func (t *Trust) IsFirstQuorum(names map[string]bool) bool {
 	return t.has(cmp.Or(t.firstQuorum, t.quorum), names)
 }

@@ -103,13 +103,13 @@ func signatureLineOf(text, signer string) string {
 	return line[:strings.Index(line, "\n")+1]
 }
 
-// padSignatures appends signatures by an unknown key until the checkpoint has total signatures.
+// padSignatures appends signatures by an unknown key until the checkpoint has the given number of signatures.
 func (q *verifyArgs) padSignatures(total int) {
 	missing := total - strings.Count(q.b.Log, "— ")
 	q.b.Log += strings.Repeat("— unknown.example AAAAAAAA\n", missing)
 }
 
-// cosignEarly makes both witnesses cosign five minutes plus extra before the seal.
+// cosignEarly dates both witnesses' cosignatures before the seal, by five minutes plus the given extra time.
 func (q *verifyArgs) cosignEarly(extra registry.Millis) {
 	early := q.clock().Add(-5 * time.Minute)
 	q.cosigners[0].at = early

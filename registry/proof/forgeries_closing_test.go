@@ -67,7 +67,8 @@ var closingForgeries = map[string]forgery{
 	}), "proof of its move 1: the policy names other keys for checkpoints"},
 }
 
-// inClosing moves Alice's passport, and lets tamper modify the source registry's bundle before it is used as the closing.
+// inClosing moves Alice's passport. The given function tampers with the source registry's bundle before that bundle is used as
+// the closing.
 func inClosing(tamper func(*verifyArgs)) func(*verifyArgs) {
 	return func(q *verifyArgs) {
 		q.leave()

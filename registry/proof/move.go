@@ -31,8 +31,8 @@ type closed struct {
 	opening        merkle.Opening
 }
 
-// openClosings verifies the source registries' closings. It requires no quorum, because the destination registry checked the
-// quorum when the passport arrived, and those witnesses may be gone.
+// openClosings verifies the source registries' closings. It requires no quorum of witnesses, because the destination registry
+// checked the quorum when the passport arrived, and the witnesses of that time may no longer exist.
 func (v *verifier) openClosings(h *History) error {
 	v.closings = nil
 	for i := range h.Closings {
@@ -97,7 +97,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 		return wrong("the arrival names another seal than the proof of the closing has")
 	}
 
-	s.closedIn = s.ClosedIn() // copy the map, which the client's Subject shares
+	s.closedIn = s.ClosedIn() // copy the Go map, which is shared with the client's Subject
 	s.closedIn[s.country] = v.closings[s.arrivals].timelineNumber
 
 	to := s.history.Lineage().LastMove().To
@@ -142,7 +142,8 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 	return nil
 }
 
-// Left maps each other country where the passport has lived to the passport's merkle.Opening there, as its history proves.
+// Left returns the passport's merkle.Opening in each other country where the passport has lived, as proved by the passport's
+// history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
 // ClosedIn returns a timeline number for each country that the passport has left: the one in effect when that country last closed

@@ -98,8 +98,8 @@ func (ps policies) at(t registry.Millis) policyInForce {
 	return merged
 }
 
-// checkIat rejects an iat that lies too far after the entry's time t. It cannot reject an old iat, because that limit depended on
-// the leader's clock at the time.
+// checkIat rejects an iat that lies too far after the entry's time t. It cannot reject an iat as too old, because the registry
+// compared the iat with the leader's clock, which the log does not record.
 func (p *policyInForce) checkIat(iat int64, t registry.Millis) error {
 	if ahead := iat - t.Unix(); ahead > p.MaxClockSkew && !p.first {
 		return wrong("iat is %d s after the entry: expected at most %d", ahead, p.MaxClockSkew)

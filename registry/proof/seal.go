@@ -31,8 +31,8 @@ type Checkpoint struct {
 	Note   string      // the signed text; two notes with the same size and different roots prove a fork
 	Epoch  uint64      // timeline number
 
-	// Time is the moment at which the proofs hold. It is the earlier of two times: the seal's, and that of the cosignature that
-	// completed the quorum.
+	// Time is the time at which the proved facts are known to be true. It is the earlier of two times: the seal's, and that of
+	// the cosignature that completed the quorum.
 	Time   time.Time
 	Quorum string // the trust file's witness or group that cosigned; "none" if no cosignature was required
 }
@@ -100,7 +100,7 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	if o == nil {
 		return nil, wrong("the checkpoint is from the log %.80q, which the trust file does not name", name)
 	}
-	if len(text) > MaxCheckpoint { // a larger one could not be submitted as evidence
+	if len(text) > MaxCheckpoint { // a larger checkpoint could not be submitted as evidence
 		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
 	}
 
@@ -231,7 +231,7 @@ type EntryError struct {
 
 func (EntryError) Error() string { return "an entry of the log is invalid" }
 
-// reasonError makes an error also match reason under errors.Is and errors.As, without changing its message.
+// reasonError wraps the error in its refusal field, and keeps that error's message. errors.Is and errors.As match both fields.
 type reasonError struct{ refusal, reason error }
 
 func (e reasonError) Error() string   { return e.refusal.Error() }

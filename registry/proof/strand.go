@@ -54,7 +54,7 @@ func (v *verifier) version(b *Bundle, history *registry.Replay) error {
 	return wrong("version %.80q is no operation of the bundle's record", b.Version)
 }
 
-// strandsIn checks the strands of the bundle against a record, which can be nil, and appends them to proved.
+// strandsIn checks the bundle's strands against a record, which can be nil, and appends the strands to *proved.
 func (v *verifier) strandsIn(b *Bundle, record *registry.Record, proved *[]Strand) error {
 	if record == nil && len(b.Strands) > 0 {
 		return wrong("the bundle has strands without an active record that they are in")
@@ -124,8 +124,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	return s, nil
 }
 
-// hear verifies the provider's latest statement about a strand, and sets s.Accepted if the statement is still valid. provider is
-// nil if the provider's keys are unknown.
+// hear verifies the provider's latest statement about a strand, and sets s.Accepted if the statement is still valid. The argument
+// "provider" is nil if the provider's keys are unknown.
 func (v *verifier) hear(s *Strand, p *Placement, passport *registry.Lineage, proved *Subject, provider *registry.Replay) error {
 	if p.Last == nil || p.Chain == nil {
 		return wrong("the last statement of its provider is missing")

@@ -30,7 +30,7 @@ type Subject struct {
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	older *Subject // if history is nil, the last version that had one
+	older *Subject // if history is nil, the latest earlier Subject that has a history
 }
 
 // Status is a registry operator's accreditation decision about an organisation.
@@ -41,9 +41,9 @@ type Status struct {
 	After  uint64          // seq of the preceding operation
 }
 
-// Remembered rebuilds a Subject for a client that stored only the verified opening o. The origin parameter names the log that
-// proved o, and is empty if that log has ended. The held parameter is the client's last complete Subject for the same key and
-// log. It can be older than o, or nil.
+// Remembered rebuilds a Subject for a client that stored only the verified opening o. The argument "origin" names the log that
+// proved o, and is empty if that log has ended. The argument "held" is the client's last complete Subject for the same key and
+// log, or nil. That Subject can be older than o.
 func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *Subject {
 	if held != nil && (held.Opening == o || held.Opening.Count > o.Count) {
 		return held

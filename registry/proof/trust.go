@@ -263,9 +263,9 @@ func (p *trustParser) witness(name, key, url string) error {
 	return nil
 }
 
-// first rejects a public key that appeared on an earlier line, even under another name. Otherwise one witness could count twice,
-// or a log could be its own witness. As an exception, a registry may keep its key across a restore. The parameter log is the
-// registry's origin without the timeline number, or "" for a witness. The caller has checked the syntax of key.
+// first returns an error if a public key appeared on an earlier line, even under another name. A repeated key would let one
+// witness count twice, or a log be its own witness. As an exception, a registry may keep its key across a restore. The parameter
+// log is the registry's origin without the timeline number, or "" for a witness. The caller has checked the syntax of key.
 func (p *trustParser) first(key, log string) error {
 	name, rest, _ := strings.Cut(key, "+")
 	hash, encoded, _ := strings.Cut(rest, "+")

@@ -43,9 +43,9 @@ func (a *Answer) Subjects() iter.Seq[*Subject] { return maps.Values(a.subjects) 
 // Record returns the verified record, or nil if the bundle does not cover it. A record that never existed has an empty Status.
 func (a *Answer) Record(id registry.ID) *Subject { return a.subjects[merkle.RecordKey(string(id))] }
 
-// Verify checks a whole bundle, and returns the facts that it proves as of at most MaxAge before now. It follows the steps of
-// "What a reader checks" in registry/FORMAT.md, except the last: the caller must check that b.Record.ID is the requested
-// identifier. known can be nil. Verify does no I/O and has no side effects.
+// Verify checks a whole bundle, and returns the facts that it proves. Those facts were true at most MaxAge before now. Verify
+// follows the steps of "What a reader checks" in registry/FORMAT.md, except the last: the caller must check that b.Record.ID is
+// the requested identifier. The argument "known" can be nil. Verify does no I/O and has no side effects.
 //
 // The error's kind is Unverifiable, and its message describes the first problem found.
 func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
@@ -56,7 +56,7 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 // that country.
 //
 // VerifyAt accepts two more proofs from that country: that the passport was erased, and that it moved again and was purged.
-// Verify rejects both, because they have no history to show that the passport ever lived there.
+// Verify rejects both proofs, because they contain no history to show that the passport ever lived in that country.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	return NewVerifier(b.Sealed(), trust).VerifyAt(home, b, known, now)
 }
@@ -209,7 +209,7 @@ func missing(h *History, s *Subject) error {
 	return wrong("%s has %d entries in the map: the bundle has none of them, and the asker does not know all", h.name(), s.Opening.Count)
 }
 
-// lookUp verifies a subject's map proof and adds the subject to the answer. what names the subject in errors.
+// lookUp verifies a subject's map proof and adds the subject to the answer. The argument "what" names the subject in errors.
 func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, error) {
 	opening, err := merkle.VerifyMapProof(proof, merkle.Hash(v.seal.Root), k)
 	if err != nil {
@@ -245,8 +245,8 @@ func (s *Subject) contradicts(o merkle.Opening) bool {
 	return o.Count == s.Opening.Count && o != s.Opening
 }
 
-// history replays the entries of h and compares the result with the map. apply validates one entry and adds its leaves to the
-// subject. h may have no entries, for example if the client already knows them.
+// history replays the entries of h and compares the result with the map. The apply function must validate one entry and add its
+// leaves to the subject. h may have no entries, for example if the client already knows them.
 func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry) error) (*Subject, error) {
 	proved, err := v.lookUp(h.name(), k, h.Map)
 	if err != nil {

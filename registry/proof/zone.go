@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Zone holds the root zone's constraints on a country that a trust file does not express.
+// Zone holds constraints that the root zone puts on a country. A trust file cannot express these constraints.
 type Zone struct {
 	Accreditation []jws.Multikey // the only keys that the country's policy may list
 
