@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-// The host's endpoints for the wallet's page, other than those for files and verified records. They are not a public API, and can
-// change along with the page.
+// The endpoints that the host serves to the wallet's page, apart from files and verified records. They are not a public API, and
+// can change along with the page.
 const (
 	pathFacts      = "/wallet.json"
 	pathProviders  = "/providers.json"

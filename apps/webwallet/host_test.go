@@ -69,7 +69,7 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 }
 
 // A host responds with 421 (Misdirected Request) to any host name but its own, except on the health and metrics paths. It accepts
-// plain localhost only if it trusts only test countries. xz is a test country, and fr is not.
+// plain localhost only if all its trusted countries are test countries. xz is a test country, and fr is not.
 func TestUnknownHostNameOrPathIsRejected(t *testing.T) {
 	testOnly := newHost(t, LocalHostname, "xz")
 	mixed := newHost(t, LocalHostname, "xz", "fr")

@@ -15,7 +15,7 @@ import (
 )
 
 // CollectOffers keeps the list at offers.Path up to date until ctx is done. The list is empty until CollectOffers is called. Call
-// it only once. guarded is the transport for requests to companies' domains, and must guard against SSRF (see package fetch).
+// it only once. The given transport sends the requests to companies' domains, and must guard against SSRF (see package fetch).
 func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
 	offers.NewCollector(source, refresh, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)

@@ -36,7 +36,7 @@ const (
 	smallWrite, largeWrite = 64 << 10, 256 << 10
 
 	// reserve is the disk space, in bytes, that uploads must leave free. On a disk under 2 GiB, an eighth of the disk is reserved
-	// instead. The gate's database is often on the same disk, and could not record revocations if uploads filled it.
+	// instead. The gate's database is often on the same disk, and a full disk would keep it from recording revocations.
 	reserve = 256 << 20
 )
 
@@ -207,7 +207,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 	defer func() {
 		_ = f.Close() // Sync has already reported any write error
 		if err != nil {
-			_ = s.root.Remove(temp) // if this fails, the next Open removes it
+			_ = s.root.Remove(temp) // if this fails, the next Open removes the file
 		}
 	}()
 

@@ -85,7 +85,7 @@ func (r *relay) routeTo(t *testing.T, url string) {
 	r.to = u.Host
 }
 
-// silence closes the server side of all open connections, but leaves the client side open, so that they hang.
+// silence closes the server side of all open connections. It leaves the client side open, so that the connections hang.
 func (r *relay) silence() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -171,8 +171,8 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 		return err
 	}
 
-	// The server is gone. Remove the connection from the pool before closing it. Otherwise it would occupy a pool slot while pgx
-	// tries to cancel the statement on the dead server.
+	// The server is gone. Remove the connection from the pool before closing it. If it stayed in the pool, it would occupy a slot
+	// while pgx tries to cancel the statement on the dead server.
 	_ = c.conn.Hijack().Close(limited)
 	c.conns.Reset()
 	c.lost = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)

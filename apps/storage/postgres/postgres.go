@@ -59,7 +59,7 @@ func Open(ctx context.Context, url string) (*Store, error) {
 
 // prepare checks the format, or creates the tables. Once they exist, a gate needs no permission to create tables.
 func prepare(s *session) error {
-	// Several gates may start at once, and only one must create the tables.
+	// Several gates may start at once. The lock ensures that only one of them creates the tables.
 	if err := s.Lock("\x00dcann_gate_format"); err != nil {
 		return err
 	}

@@ -90,7 +90,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 
 // Scan reads each page completely before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	from := []byte(max(prefix, after+"\x00")) // the zero byte makes the smallest key beyond the given one
+	from := []byte(max(prefix, after+"\x00")) // appending a zero byte gives the next possible key
 	end := endOf(prefix)
 	for size := firstPage; ; size = min(4*size, largestPage) {
 		page, err := s.page(from, end, size)

@@ -26,8 +26,8 @@ func parse(url string) (*pgxpool.Config, error) {
 		return nil, storage.SettingError("the TLS settings in the URL of PostgreSQL cannot be used: " + inner.Error())
 	}
 
-	// Do not show the parser's error, which may quote the password. An @ in the host or database means that a part of an
-	// unescaped password has ended up there.
+	// Do not show the parser's error, which may quote the password. An "@" in the host or database name means that the parser has
+	// taken part of an unescaped password for that name.
 	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
 		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
 			"percent-encode special characters in the password, and check its parameters and the files that they name")
@@ -136,8 +136,8 @@ func applyRest(c *pgconn.Config) error {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
 	}
 
-	// These parameters are safe to ignore: each statement has its own timeout, only one host is the primary, and rows are raw
-	// bytes.
+	// These parameters are safe to ignore. The timeout is not needed, because each statement has its own. Load balancing has no
+	// use, because only one host is the primary. The encoding does not matter, because rows are raw bytes.
 	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
 		takeParam(c, name)
 	}

@@ -31,7 +31,7 @@ func StartPostgres(t testing.TB) (database func(testing.TB) string) {
 	}
 }
 
-// CopyDatabase copies one database into another, empty one, with pg_dump and psql. from and to are their URLs.
+// CopyDatabase copies one database into another, empty one, with pg_dump and psql. The "from" and "to" arguments are their URLs.
 func CopyDatabase(t testing.TB, from, to string) {
 	t.Helper()
 	client := newServer(t) // never started; used only to run the client programs

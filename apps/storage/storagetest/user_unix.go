@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// dropRoot makes cmd run as the user nobody if the test runs as root, because PostgreSQL refuses to run as root. It also makes
+// dropRoot makes cmd run as the user "nobody" if the test runs as root, because PostgreSQL refuses to run as root. It also makes
 // that user the owner of cmd.Dir.
 func dropRoot(cmd *exec.Cmd) error {
 	if os.Geteuid() != 0 {

@@ -147,7 +147,7 @@ func TestQuestionsFileWithUnknownFieldIsRejected(t *testing.T) {
 	}
 }
 
-// runAgainstCoalition runs a subcommand of "dcann coalition" against a fake admin socket, which always responds with answer.
+// runAgainstCoalition runs a subcommand of "dcann coalition" against a fake admin socket, which always sends the given response.
 func runAgainstCoalition(t *testing.T, command string, answer any) commandResult {
 	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")

@@ -20,12 +20,12 @@ import (
 // outageList holds input lists for "dcann resolve". Country xz has 60 passports, and country xa never responds.
 type outageList struct {
 	flags      []string
-	own, mixed string // one ID per line; own has xz's passports, and mixed adds 60 from xa
+	own, mixed string // one ID per line; "own" has xz's passports, and "mixed" adds 60 from xa
 	abroad     string // xz's passports, mixed with 60 more whose provider is in xa
 }
 
-// newOutageList starts the nodes of both countries. The fault function intercepts each request to xz, along with the request's
-// sequence number. It returns true if it has handled the request.
+// newOutageList starts the nodes of both countries. The "fault" callback receives each request to xz, with the request's sequence
+// number. The callback returns true if it has handled the request.
 func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *http.Request) bool) (l outageList) {
 	home := rogue.New()
 	foreign := rogue.NewForCountry("xa")

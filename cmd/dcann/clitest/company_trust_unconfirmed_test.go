@@ -22,7 +22,7 @@ import (
 )
 
 // describedNode starts a fake node, and returns its URL. The node serves description() at wire.PathRegistry, and passes all other
-// requests to reads.
+// requests to the "reads" handler.
 func describedNode(t *testing.T, description func() string, reads http.HandlerFunc) string {
 	node := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != wire.PathRegistry {

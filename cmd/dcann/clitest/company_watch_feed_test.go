@@ -166,7 +166,7 @@ func (s *watchScene) usable() map[registry.ID]string {
 	return records
 }
 
-// expectUsable checks that the number of usable records that contain text equals want.
+// expectUsable checks how many usable records contain the given text.
 func (s *watchScene) expectUsable(when string, want int, text string) {
 	s.t.Helper()
 	got := 0
@@ -274,7 +274,7 @@ func TestWatchKeepsCustomerTableCorrectDuringDisruptions(t *testing.T) {
 		"a restore starts a new log": func(s *watchScene) {
 			s.home.Registry = s.home.RestoreFromBackup(s.home.Registry)
 			s.removeKey(s.customers[0])
-			s.home.AppendFillerLeaves(300) // pushes the key removal back, so that following the log misses it
+			s.home.AppendFillerLeaves(300) // buries the key removal, so that following the log from its end misses it
 			s.publish()
 			s.writeTrust()
 			s.pass(14 * time.Second)

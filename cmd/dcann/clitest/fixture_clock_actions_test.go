@@ -55,7 +55,7 @@ func readOnlyAction(args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action { return f.anyCustomer().action(args...) }
 }
 
-// thenPrints adds a check that the action took effect: running args must print the given text.
+// thenPrints adds a check that the action took effect: the command line in args must print the given text.
 func (a action) thenPrints(text string, args ...string) action {
 	return a.verifiedBy(func() bool { return strings.Contains(a.user.mustRun(args...), text) })
 }
@@ -158,7 +158,7 @@ var clockActions = actionTable{
 	},
 	"sign": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
-		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // signing is offline, so only submit detects a fast clock
+		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // signing is offline; only submitting detects a fast clock
 			code, _, stderr := p.run(f.t.Context(), "submit", p.file("signed"))
 			return code == 0 || strings.Contains(stderr, "the signing machine's clock")
 		})

@@ -73,7 +73,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	return &exportFixture{t: t, world: w, vault: v, alice: alice.ID, api: api, secretFile: secretFile}
 }
 
-// expectExport runs "dcann connector export", and checks its exit code and that its output contains part.
+// expectExport runs "dcann connector export". It checks the exit code, and that the output contains the given substring.
 func (f *exportFixture) expectExport(out string, code int, part string) {
 	f.t.Helper()
 	runAt(f.t, f.world.Node, "connector", "export", "--api", f.api.Listener.Addr().String(), "--secret-file", f.secretFile,

@@ -91,7 +91,7 @@ type testVault struct {
 	interceptor    atomic.Pointer[interceptor]
 }
 
-// intercept routes all further requests through handle. A nil handle restores normal service.
+// intercept routes all further requests through the given interceptor. Passing nil restores normal service.
 func (v *testVault) intercept(handle interceptor) {
 	v.interceptor.Store(nil)
 	if handle != nil {

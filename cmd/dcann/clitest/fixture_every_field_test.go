@@ -103,7 +103,7 @@ func (f *fieldFiller) set(v reflect.Value, path string, values ...any) {
 	}
 }
 
-// expectFields checks that the struct got has every field of the struct want, with the same value.
+// expectFields compares two structs. It checks that "got" has every field of "want", with the same value.
 func expectFields(t *testing.T, where string, got, want any) {
 	t.Helper()
 	for field, value := range reflect.ValueOf(want).Fields() {
@@ -116,7 +116,8 @@ func expectFields(t *testing.T, where string, got, want any) {
 	}
 }
 
-// expectUnshared checks that no slice, pointer or map field of the struct a aliases the same field of b.
+// expectUnshared compares two structs. It checks that no slice, pointer or map field of the first shares memory with the same
+// field of the second.
 func expectUnshared(t *testing.T, where string, a, b any) {
 	t.Helper()
 	for field, value := range reflect.ValueOf(a).Fields() {

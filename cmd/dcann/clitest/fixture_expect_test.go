@@ -22,7 +22,7 @@ func (p *person) expectStdout(want string, args ...string) {
 	}
 }
 
-// expectStdoutContains runs a command that must succeed and print text.
+// expectStdoutContains runs a command that must succeed, and checks that its stdout contains the given text.
 func (p *person) expectStdoutContains(text string, args ...string) {
 	p.t.Helper()
 	if got := p.mustRun(args...); !strings.Contains(got, text) {
@@ -83,7 +83,8 @@ func (r commandResult) expect(code int, parts ...string) commandResult {
 	return r
 }
 
-// advised returns the arguments of a dcann command that stderr suggests. It uses the first such line that starts with label.
+// advised returns the arguments of a dcann command that stderr suggests. It takes the first suggestion whose line starts with the
+// given label.
 func (r commandResult) advised(label string) []string {
 	r.t.Helper()
 	for line := range strings.Lines(r.stderr) {

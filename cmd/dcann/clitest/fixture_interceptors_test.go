@@ -65,7 +65,7 @@ func dropEachResponseOnce() interceptor {
 	}
 }
 
-// rewriteResponses applies change to the body of each response that a gate sends for route.
+// rewriteResponses applies the "change" function to the body of each response that a gate sends for the route.
 func rewriteResponses(route string, change func(string) string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.URL.Path != "/"+route {

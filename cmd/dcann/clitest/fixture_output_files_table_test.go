@@ -20,8 +20,8 @@ type writer struct {
 	optional       bool   // the command only warns if it cannot write the file
 	slow           bool   // only the e2e tests run it
 
-	// preserves is set for a command that updates $out in place. It reports whether the new content still includes all of the
-	// old.
+	// The preserves function is set for a command that updates $out in place. It reports whether the new content still includes
+	// all of the old content.
 	preserves func(f *writerFixture, was, now string) bool
 }
 

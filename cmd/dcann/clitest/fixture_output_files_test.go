@@ -87,7 +87,8 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	return f
 }
 
-// replacedGrant returns the content of the shop's grant file, for a grant that a second holder has approved and then renewed.
+// replacedGrant returns the content of the shop's grant file. The grant belongs to a second holder, who has approved and then
+// renewed it.
 func (f *writerFixture) replacedGrant() string {
 	holder, _ := f.deployment.addHolder(f.gate)
 	link := f.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
@@ -150,7 +151,7 @@ func (f *writerFixture) proxy(name, network, address string) string {
 	return own
 }
 
-// withFaults returns a handler that injects the named proxy's faults in front of server.
+// withFaults returns a handler that injects the named proxy's faults in front of the given handler.
 func (f *writerFixture) withFaults(name string, server http.Handler) http.Handler {
 	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		switch fault, met := f.proxies[name].FaultFor(r); {

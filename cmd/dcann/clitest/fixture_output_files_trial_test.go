@@ -181,7 +181,7 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
 		return "has lost what it had"
 	case !expected, tr.row.preserves != nil && !succeeded, unfinished && !existed && !succeeded:
-		return "" // it need not be complete
+		return "" // in these cases the file need not be complete
 	case !tr.isComplete(path, content):
 		return fmt.Sprintf("is not whole: %.80q", content)
 	}

@@ -33,8 +33,8 @@ func startNode(t *testing.T, data string, flags ...string) *nodeProcess {
 	return startNodeWith(t, []string{"dcann"}, data, flags...)
 }
 
-// startNodeWith starts a node through a launcher command. The node's arguments are appended to the launcher, which must pass them
-// to dcann.
+// startNodeWith starts a node through a launcher command. The node's arguments are appended to the launcher's command line, and
+// the launcher must pass them on to dcann.
 func startNodeWith(t *testing.T, launcher []string, data string, flags ...string) *nodeProcess {
 	t.Helper()
 	p := &nodeProcess{t: t}

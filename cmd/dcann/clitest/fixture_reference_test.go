@@ -31,7 +31,7 @@ func documentedCommands() (list []*cobra.Command) {
 	return list
 }
 
-// checkGenerated compares a generated file with want. With -update-reference, it writes the file first.
+// checkGenerated compares a generated file with the wanted content. With -update-reference, it writes the file first.
 func checkGenerated(t *testing.T, file, want string) {
 	t.Helper()
 	if *updateReference {

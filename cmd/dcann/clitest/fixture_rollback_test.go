@@ -39,8 +39,8 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	return snapshot, restore
 }
 
-// expectExport exports the vault to copy.zip, and checks the exit code. It checks that purchases/2026.json has the content want
-// in copy.zip. The command must also write one extra archive for each remaining argument, with that argument as the file's
+// expectExport exports the vault to copy.zip, and checks the exit code. In copy.zip, purchases/2026.json must have the wanted
+// content. For each remaining argument, the command must also write an extra archive in which that file has the argument as its
 // content. expectExport then removes the extra archives.
 func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
@@ -80,7 +80,8 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 		case isDisclosure(r) && disclosures.Add(1) == 1: // interrupt the first attempt
 			dropEachResponseOnce()(w, r, backend)
 			return
-		case r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, vault.PathGrants): // after the swap, write to the old vault
+		case r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, vault.PathGrants):
+			// The passport already points to the new vault. Write to the old one.
 			place, err := late.Place(t.Context(), "purchases", "") // unfreezes the folder, as an older wallet does
 			upload := vault.Upload{Body: strings.NewReader("late"), Size: 4}
 			d.check(errors.Join(err, late.Put(t.Context(), place.Path, "late", upload)))

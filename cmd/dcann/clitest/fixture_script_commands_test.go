@@ -179,7 +179,7 @@ func scriptAdmin(ts *testscript.TestScript, neg bool, args []string) {
 	scriptAsk(ts, adminClient(ts.MkAbs(args[2])), req, args[0])
 }
 
-// scriptAsk sends a request, checks that the response status is want, and prints the body.
+// scriptAsk sends a request, checks that the response has the wanted status, and prints the body.
 func scriptAsk(ts *testscript.TestScript, c *http.Client, req *http.Request, want string) {
 	res, err := c.Do(req)
 	ts.Check(err)

@@ -64,7 +64,7 @@ func leakTokenSecret(t *testing.T) leak {
 	}
 }
 
-// leakInvitation leaks two invitation codes, because the test redeems one to show that they work before the remedy.
+// leakInvitation leaks two invitation codes. The test uses up one of them to show that the codes work before the remedy.
 func leakInvitation(t *testing.T) leak {
 	p := goLive(t)
 	listAccounts(p.person, p.storage, 2)

@@ -121,7 +121,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 		cmd.Env = append(cmd.Env, "DCANN_"+name+"=/wrong")
 	}
 
-	cmd.Stdout = io.Discard // an auditor prints its result there
+	cmd.Stdout = io.Discard // an auditor prints its result to stdout
 	p := proc.Start(t, cmd)
 	await := func(try func() error) {
 		t.Helper()

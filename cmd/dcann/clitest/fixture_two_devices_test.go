@@ -38,7 +38,7 @@ func newTwoDevices(t *testing.T) *twoDevices {
 	return d
 }
 
-// moveArgs returns the command line that moves the strand purchases to the new vault.
+// moveArgs returns the command line that moves the strand "purchases" to the new vault.
 func (d *twoDevices) moveArgs() []string {
 	return []string{"strand", "move", "purchases", "--to", d.newVault.id, "--yes"}
 }
@@ -105,8 +105,8 @@ func (d *deployment) unzip(path string) map[string]string {
 	return entries
 }
 
-// rezip repacks a ZIP file with all entries under one top-level directory, as a file manager does, and returns the new path.
-// change may edit the entries first.
+// rezip repacks a ZIP file with all entries under one top-level directory, as a file manager does, and returns the new path. The
+// "change" callback may edit the entries first.
 func (d *deployment) rezip(path string, change func(map[string]string)) string {
 	entries := d.unzip(path)
 	change(entries)

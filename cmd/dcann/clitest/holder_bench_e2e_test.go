@@ -88,7 +88,7 @@ func (h *holderBench) signer(id registry.ID, keyID string, file ...string) grant
 	return grant.Signer{ID: id, KeyID: keyID, Key: key}
 }
 
-// holder creates a wallet in dir with the strand "purchases", and deposits count grants for that strand.
+// holder creates a wallet in dir with the strand "purchases", and deposits the given number of grants for that strand.
 func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	id := registry.ID(h.out("wallet", "init", "--wallet", dir, "--sheet", dir+".sheet"))
 	h.run("vault", "add", "--wallet", dir, "purchases", "--class", purchases, "--provider", string(h.provider))
@@ -168,9 +168,9 @@ func BenchmarkGrantList(b *testing.B) {
 	b.ReportMetric(reference, "reference-MiB")
 }
 
-// BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline is "rclone copy" against "rclone
-// serve webdav", plus one fsync per uploaded file, because rclone does none. Neither direction should be slower than its
-// baseline.
+// BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline runs "rclone copy" with "rclone
+// serve webdav" as the server. It adds one fsync per uploaded file, because rclone does not sync. Neither direction should be
+// slower than its baseline.
 func BenchmarkFolder(b *testing.B) {
 	testkit.ToolPath(b, "rclone")
 	h := newHolderBench(b)

@@ -64,7 +64,7 @@ func TestRevocationWithWrongClockNeedsGateConfirmation(t *testing.T) {
 		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		v.intercept(nil) // back to normal service
 
-		// The vault's proof is still verified: with another registry's trust file, nothing is revoked.
+		// Even with a wrong clock, the wallet verifies the vault's proof: with another registry's trust file, nothing is revoked.
 		other, _ := devNode(t)
 		foreign := p.writeFile("foreign.txt", newPerson(t, other).mustRun("trust")+"\n")
 		p.expectExit(program.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")

@@ -33,7 +33,7 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
 
-		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // as the error for an unreachable vault advises
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // the unreachable-vault error advises this
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 

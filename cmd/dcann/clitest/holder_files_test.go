@@ -18,7 +18,7 @@ import (
 
 // addHolder creates a holder with "shoes" in purchases/2026.json.
 
-// A move must not start if the old vault cannot list all files, because it would leave those behind.
+// A move must not start if the old vault cannot list all files, because the unlisted files would be left behind.
 func TestMoveFailsIfOldVaultCannotListAllFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -44,7 +44,7 @@ func TestMoveFailsIfOldVaultCannotListAllFiles(t *testing.T) {
 	})
 }
 
-// A download, an upload and a move must each fail after --timeout without progress, even with --retry.
+// A download, an upload and a move must each fail once they have made no progress for --timeout, even with --retry.
 func TestStalledTransferTimesOut(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -36,7 +36,8 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		p.expectExit(program.ExitRefused, "add --replace", get...)
 		p.expectExit(program.ExitOK, "wrote 1 file; 3 unchanged", append(get, "--replace")...)
 
-		// A single-file download also needs --replace to overwrite a different file. Even --replace never overwrites a key file.
+		// As with a directory, downloading a single file needs --replace to overwrite a different file. Even --replace never
+		// overwrites a key file.
 		one := []string{"vault", "get", "purchases/in/a.txt", "--out"}
 		p.expectExit(program.ExitOK, "is unchanged", append(one, p.file("out/a.txt"))...)
 		p.expectExit(program.ExitUsage, "add --replace", append(one, p.file("out/deep/b.txt"))...)

@@ -60,7 +60,7 @@ func TestVaultPutRefusesTooLargeFileBeforeReadingIt(t *testing.T) {
 		})
 		p.resultOf("vault put purchases %s", p.writeFile("large", "123456")).expect(program.ExitRefused, "limit is 5 bytes")
 
-		// A file that was stored before the size limit was lowered is skipped as unchanged, instead of being rejected.
+		// The file was stored before the size limit was lowered. The upload must skip it as unchanged, and not reject it.
 		p.resultOf("vault put purchases ./folder").expect(program.ExitOK)
 	})
 }
@@ -166,7 +166,8 @@ func TestUploadThatDropsRecordsRequiresReplaceFlag(t *testing.T) {
 		p.mustRun("vault", "put", "--replace", stored, write("c"))
 		p.expectStdout(strings.TrimSpace(payments("c")), "vault", "get", stored)
 
-		// An upload from stdin is also refused if it would drop records. Checking for that must not consume any of the input.
+		// An upload from stdin is refused if it would drop records, as an upload from a file is. The check must not consume any
+		// of the input.
 		p.stdin = payments("d")
 		p.expectExit(program.ExitUsage, "--replace", "vault", "put", stored, "-")
 		p.stdin = payments("c", "d")

@@ -327,13 +327,13 @@ func TestGrantsAfterStrandChanges(t *testing.T) {
 			t.Errorf("the edit was not made: %s", strands)
 		}
 
-		p.expectGrants("live", "revoked") // listing signs in to the gate, which then fetches the new record
+		p.expectGrants("live", "revoked") // this command signs in at the gate, which then fetches the new record
 		d.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "renew", "--yes", string(g.name))
 		d.expectShopReads(g, "shoes")
 
-		// An open grant, which is for anyone, needs a public strand.
+		// An open grant, which lets anyone read, needs a public strand.
 		p.expectExit(program.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 		p.mustRun("strand", "edit", "returns", "--visibility", "public")
 		p.mustRun("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")

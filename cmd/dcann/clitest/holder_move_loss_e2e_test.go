@@ -144,7 +144,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.useWebDAVUpstream(d.newVault) // with an upstream, the gate does not remember deletions (otherwise: four days)
+		d.useWebDAVUpstream(d.newVault) // a gate remembers deletions for four days, unless it has an upstream
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 

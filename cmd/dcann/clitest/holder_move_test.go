@@ -42,7 +42,7 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 	})
 }
 
-// A gate in front of a WebDAV server keeps no deleted files, so each command that deletes there must say so.
+// A gate in front of a WebDAV server keeps no deleted files. Each command that deletes files at such a gate must warn about that.
 func TestDeletionPrintsWarningIfVaultHasNoTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

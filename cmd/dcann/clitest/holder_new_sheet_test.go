@@ -54,7 +54,7 @@ func TestNewSheetInvalidatesOldSheetAndOtherDevices(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
 		kept := d.approve(p)
-		p.runLine("passport check %s", id) // saves a proof, so that the wallet notices the change by whoever finds the sheet
+		p.runLine("passport check %s", id) // saves a proof, so that the wallet notices if the sheet's finder makes a change
 		finder := p.secondDevice(d)
 		findersGrant := d.approve(finder)
 
@@ -207,7 +207,8 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 		t.Errorf("%s, the replacement took %d operations: expected one", when, seq)
 	}
 
-	// The replacement is finished, so the new sheet is the current one. --lost-sheet must reject it as the next new sheet.
+	// The replacement is finished, so the new sheet is the current one. Another replacement with --lost-sheet must not accept it
+	// as its new sheet.
 	p.resultOf(replace, "--lost-sheet").expect(program.ExitUsage, "current sheet")
 
 	// The wallet has kept the keys that the passport lists.

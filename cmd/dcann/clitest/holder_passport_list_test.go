@@ -55,7 +55,7 @@ func TestPassportCommandsWithKeyFiles(t *testing.T) {
 	}
 }
 
-// A private ("granted") strand is visible to the wallet that added it, and on a new device only with a rotation key.
+// A private strand (visibility "granted") is visible to the wallet that added it. A new device needs a rotation key to see it.
 func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`\n`+h.id+` +active +20\S+ +- +purchases +http`, "passport", "list")
 
@@ -183,7 +183,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	h.expectExit(program.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`,
 		sign("safe", change, "--out", h.file("signed"))...)
 
-	// After a lost response, "dcann submit" can be repeated, even with a file that an editor has wrapped.
+	// After a lost response, "dcann submit" can be repeated, even if an editor has wrapped the file's lines.
 	h.interceptPosts(dropResponse)
 	h.expectExit(program.ExitUnavailable, "type the same command again", "submit", h.file("signed"))
 	h.interceptPosts(nil)

@@ -50,8 +50,8 @@ func TestMoveIsRepeatableAfterRestoreAndKeyTheft(t *testing.T) {
 		e.expectFound("xb")
 		e.do("xb", "check")
 
-		// A wallet that has seen only the restored history must attribute the differing history in xb to another device, and not
-		// to a faulty registry.
+		// This wallet has seen only the restored history, and xb serves a different one. The wallet must attribute the difference
+		// to another device, and not to a faulty registry.
 		e.expectExit(1, "changed, but not by this wallet", e.in("xb", "check --wallet ./laptop")...)
 		e.do("xb", "check --wallet ./laptop --accept")
 	})
@@ -133,7 +133,8 @@ func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
 		e.restore("xa")
 		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
 
-		// After another restore, the second closing predates the country's new log. Lookups must still tolerate it.
+		// After another restore, the second closing is older than the country's new log. Lookups must still tolerate that
+		// closing.
 		e.backUp("xa")
 		e.restore("xa")
 		e.expectFound("xb")

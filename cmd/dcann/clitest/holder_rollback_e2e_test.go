@@ -16,7 +16,7 @@ import (
 // holder_rollback_test.go has the cases that run without the e2e tag.
 //
 // The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the main
-// export, and then in the extra archive that keeps a conflicting version, if one is expected.
+// export. A further argument is the file's content in an extra archive, which keeps a conflicting version.
 
 // An export must not overwrite an earlier export if that one contains data that the vault has since lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
@@ -187,7 +187,8 @@ func TestUndeleteNeverOverwritesIfGateHasNoTrash(t *testing.T) {
 	})
 }
 
-// failRequests makes the vault respond with 502 to requests that have the given method and a path that contains part.
+// failRequests makes the vault respond with 502 to requests that have the given method, and whose path contains the given
+// substring.
 func (v *testVault) failRequests(method, part string) {
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.Contains(r.URL.Path, part) {

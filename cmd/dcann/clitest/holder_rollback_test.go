@@ -23,7 +23,7 @@ func (d *deployment) backdate(root string) {
 }
 
 // A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. If that may have happened, an export
-// must not discard the previously exported version of a file, but save it in an extra archive.
+// must save the previously exported version of a file in an extra archive, instead of discarding it.
 func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -56,7 +56,7 @@ func TestSignInReusesGrantUnlessOlderRecordsAreRequested(t *testing.T) {
 		var last grant.Name
 
 		// signIn approves a request for the records since the month "asked". It checks that the grant starts at the month "want",
-		// and that wantNew correctly says whether the grant is new.
+		// and that the grant is new if and only if wantNew is true.
 		signIn := func(asked, want string, wantNew bool, flags ...string) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // grant timestamps are in whole seconds
