@@ -71,8 +71,8 @@ func (w *Watch) reportResult(r *row, found LookupResult, changed []recorddiff.Ch
 
 var digestSeed = maphash.MakeSeed()
 
-// digestOf hashes a whole lookup result except its proof. That covers more than recorddiff.Facts, which leaves out finalAt and
-// whether a strand has an outage.
+// digestOf hashes a whole lookup result except its proof. The hash covers more than recorddiff.Facts, which leaves out finalAt
+// and whether a strand has an outage.
 func digestOf(found LookupResult) uint64 {
 	if found.Refusal != nil {
 		return maphash.String(digestSeed, string(found.Refusal.Kind)+string(found.Refusal.Country))

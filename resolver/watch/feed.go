@@ -30,7 +30,7 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // only for countries whose log is being followed without failure, with all pages applied
+	asOf     map[registry.Country]wire.Time // only for countries whose log is followed without errors, and has no pending pages
 }
 
 // page is the result of one Resolver.Changes call.
@@ -153,7 +153,7 @@ func markChanged(rows []*row, changed map[string]bool) {
 	}
 
 	for _, matched := range byToken {
-		if len(matched) == 1 { // a token that several rows share belongs to a provider
+		if len(matched) == 1 { // the change is this row's own: only a provider's token matches several rows
 			matched[0].want(urgent)
 		}
 	}
@@ -164,11 +164,11 @@ func (r *row) want(p priority) {
 	r.tracked = false
 }
 
-// track records which tokens and countries a row's new result depends on, and when the row is next due. The parameter began is
-// the lookup's start time.
+// track records which tokens and countries a row's new result depends on, and when the row is next due. The time argument is when
+// the lookup started.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
-	if found.Tokens != nil { // otherwise (a provider's country may be down) keep the old tokens, which still reveal a removed key
+	if found.Tokens != nil { // nil if a provider's country is down, for example; the old tokens then still reveal a removed key
 		r.tokens = found.Tokens
 	}
 

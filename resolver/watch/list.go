@@ -29,18 +29,18 @@ type Item struct {
 // row is the in-memory state of one watched identifier.
 type row struct {
 	Item
-	unlisted time.Time // when it disappeared from the list; zero while it is listed
+	unlisted time.Time // when the row disappeared from the list; zero while the row is listed
 	removed  bool      // no longer watched, although the running round may still refer to it
 
 	wanted  priority // priority of the next lookup
-	busy    bool     // a running job is looking it up
+	busy    bool     // a running job includes this row
 	failure *failure // why the last lookup failed, or nil
 
 	tokens    []string           // from the last result that had tokens: see resolver.Result.Watch
 	countries []registry.Country // the countries of the record and its providers
 	tracked   bool               // the feed will list one of the tokens for any change since the last result
 	asOf      wire.Time          // the last result includes every change up to this time
-	due       wire.Time          // once asOf passes this time, look it up even without a change
+	due       wire.Time          // once asOf passes this time, the row needs a lookup even without a change
 
 	reported uint64 // digest of the result last reported in table mode, or 0
 	fresh    bool   // the freshness last reported in table mode
@@ -128,8 +128,8 @@ func (w *Watch) checkList() error {
 	return nil
 }
 
-// hasLeft reports whether an unlisted row can be dropped. A row with a running lookup is kept, or its result would be reported
-// after its Removed event.
+// hasLeft reports whether an unlisted row can be dropped. A row is kept while its lookup is running, so that the result is not
+// reported after the row's Removed event.
 func (r *row) hasLeft() bool {
 	return !r.unlisted.IsZero() && time.Since(r.unlisted) >= keepUnlisted && !r.busy
 }

@@ -55,7 +55,7 @@ func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wi
 	}
 	spans, end, err := locate(ctx, reg, ids)
 	if err != nil || end == 0 {
-		return wire.Cursor{}, nil // fall back to reading the whole log, which reports a persistent failure
+		return wire.Cursor{}, nil // fall back to reading the whole log; if the failure persists, that read reports it
 	}
 
 	for _, part := range joinSpans(spans, end) {
@@ -67,7 +67,7 @@ func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wi
 	return wire.Cursor{Epoch: about.Timeline.Epoch, Next: end}, nil
 }
 
-// locate returns spans that cover all of the records' log entries up to an end position, and that position. The end is the size
+// locate returns an end position, and spans that cover all of the records' log entries before that position. The end is the size
 // of the published log, or 0 if the log is short enough to read whole.
 func locate(ctx context.Context, reg *client.Client, ids []registry.ID) (spans []span, end uint64, err error) {
 	signed, err := reg.Checkpoint(ctx)

@@ -85,8 +85,8 @@ func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.S
 }
 
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
-// change. A manual check of one identifier and a nightly job that reads a pipe still get different files, so the check cannot
-// consume the job's changes.
+// change. Even so, a manual check of one identifier and a nightly job that reads a pipe get different files, so the check cannot
+// hide a change from the job.
 func sharedName(state StateConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart

@@ -29,8 +29,8 @@ type Env struct {
 	// NextRound is called before each round but the first.
 	NextRound func()
 
-	// Feed is the resolver that Resolve uses, for its change feed. The Watch chooses which countries it follows. Feed is nil if
-	// results are not verified.
+	// Feed is the resolver that Resolve uses. The Watch reads this resolver's change feed, and chooses the countries to follow.
+	// Feed is nil if results are not verified.
 	Feed *resolver.Resolver
 
 	// Reread reads the list again. It is called when a file in StateConfig.Lists has changed, but only if all the lists are
@@ -41,7 +41,7 @@ type Env struct {
 	TableMode     bool          // report all kinds of Event, not only changed results
 }
 
-// Watch resolves a list of identifiers, and reports changes in the results. Only the goroutine that calls Run or Once uses its
+// Watch resolves a list of identifiers, and reports changes in the results. Only the goroutine that calls Run or RunOnce uses its
 // fields.
 type Watch struct {
 	env    Env

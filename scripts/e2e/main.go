@@ -19,7 +19,7 @@ var sharedDir string
 func SharedDir() string { return sharedDir }
 
 // Main is the TestMain of a suite that runs commands. It changes to the repository's root, because that is where a reader of the
-// manual would run them. The tests' paths are therefore relative to the root.
+// manual would run the commands. The tests' paths are therefore relative to the root.
 func Main(m *testing.M) {
 	code, err := run(m)
 	if err != nil {
@@ -38,7 +38,7 @@ func run(m *testing.M) (code int, err error) {
 		return 0, err
 	}
 
-	// Omit debug information, which halves the link time. This applies to everything that the tests build, including the README's
+	// Halve the link time by omitting debug information. This applies to everything that the tests build, including the README's
 	// commands.
 	if os.Getenv("GOFLAGS") == "" {
 		os.Setenv("GOFLAGS", "-ldflags=-w")

@@ -111,7 +111,7 @@ func (f Facts) addContent(signed []byte) {
 		Roles        []string            `json:"roles"`
 		Endpoints    []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(signed, &c) // a change in an undecodable part is still reported, as a new operation
+	_ = wire.Decode(signed, &c) // if a part cannot be decoded, a change in it is still reported as a new operation
 
 	f["rotation-keys"] = strings.Join(c.Rotation, " ")
 	f["roles"] = strings.Join(c.Roles, " ")

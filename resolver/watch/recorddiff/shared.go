@@ -29,8 +29,8 @@ func (path SharedResultsFile) use(do func(*Store) error) error {
 	return errors.Join(err, s.Close())
 }
 
-// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, so that it cannot
-// return a result that another job has fetched after them.
+// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups. If called later,
+// it could return a result from another job that is newer than those lookups.
 func (path SharedResultsFile) LoadLastFacts(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {

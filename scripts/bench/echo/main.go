@@ -1,4 +1,4 @@
-// Command echo is the baseline for the benchmarks (scripts/bench/README.md). It is a bare echo handler that sends the same
+// Command echo is the baseline for the benchmarks (scripts/bench/README.md). It is a bare Echo handler that sends the same
 // response as a node, headers included, without looking anything up. It fetches a sample response from the node once, at startup.
 //
 //	echo -node http://127.0.0.1:7400 -id did:dcann:xz:b… -listen 127.0.0.1:7499
@@ -101,7 +101,7 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 	header := answer.Header
 	maps.DeleteFunc(header, func(name string, _ []string) bool { return slices.Contains(hop, name) })
 	// As the node does, let net/http set Content-Length for a short body. Setting it here would add a ninth entry to the header
-	// map, which would slow down this handler but not the node's.
+	// map. A Go map is fastest with up to eight entries, so this handler would be slower than the node's.
 	const autoLengthBytes = 2048
 	if len(answer.TransferEncoding) == 0 && len(body) > autoLengthBytes {
 		header["Content-Length"] = []string{fmt.Sprint(len(body))}

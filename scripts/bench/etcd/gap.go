@@ -8,7 +8,7 @@ import (
 )
 
 // longestGap sends 100 puts a second to these members, and returns the longest time without an acknowledged put. The puts are
-// concurrent: a follower that has forwarded a put to a dead leader blocks it for seconds, and waiting for that put would be
+// concurrent, because a put that a follower has forwarded to a dead leader hangs for seconds. Waiting for that put would be
 // unfair to etcd.
 func longestGap(nodes []string, size int, duration time.Duration) time.Duration {
 	ctx, cancel := context.WithTimeout(context.Background(), duration)

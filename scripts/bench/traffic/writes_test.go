@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// singleWrites reports the bytes that a node writes for one change. A node flushes every two minutes, and compacts after four
-// flushes. So the duration should be a multiple of eight minutes.
+// singleWrites reports the bytes that a node writes for one change. Run it for a multiple of eight minutes, to cover whole
+// compaction cycles: a node flushes every two minutes, and compacts after four flushes.
 func (r *run) singleWrites() error {
 	count := max(1, int(writeRate*duration.Seconds()))
 	if count > r.grown.Size {

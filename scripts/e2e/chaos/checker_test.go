@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/history"
 )
 
-// checker checks each passport's history once the clients have finished with it, and collects the violations. take, add, found
-// and acknowledged are safe for concurrent use.
+// checker checks each passport's history once the clients have finished with the passport, and collects the violations. Its
+// methods "take", "add", "found" and "acknowledged" are safe for concurrent use.
 type checker struct {
 	first func() // called at the first violation, once
 	log   *slog.Logger
@@ -40,10 +40,10 @@ func newChecker(log *slog.Logger, first func()) *checker {
 	return c
 }
 
-// take queues a passport's history for checking, once the clients have finished with it.
+// take queues a passport's history for checking. Call it once the clients have finished with the passport.
 func (c *checker) take(s *history.PassportHistory) { c.queue <- s }
 
-// drain waits until all queued histories are checked. take must not be called afterwards.
+// drain waits until all queued histories are checked. Do not call c.take afterwards.
 func (c *checker) drain() {
 	close(c.queue)
 	<-c.ended

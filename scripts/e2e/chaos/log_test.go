@@ -47,8 +47,8 @@ func (c *checkpoints) add(text string) {
 // direct is a client that uses no proxy.
 var direct = &http.Client{Transport: new(http.Transport), Timeout: 15 * time.Second}
 
-// inspectLog checks that every acknowledged operation can be proved, that all nodes serve the same checkpoint, and that each
-// checkpoint seen during the run is a prefix of that log.
+// inspectLog checks that every acknowledged operation can be proved, and that all nodes serve the same final checkpoint. It also
+// checks that each checkpoint seen during the run is consistent with the final one.
 func (t *trial) inspectLog(ctx context.Context) error {
 	if found, _, _ := t.checker.found(); len(found) > 0 { // the run has already failed, and nodes may not respond
 		return nil

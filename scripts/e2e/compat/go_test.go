@@ -30,7 +30,8 @@ func removedFromGo(t *testing.T, before, after version, packages []string) []ite
 			if change.Compatible {
 				continue
 			}
-			// A message is "Strand.Endpoint: removed", or "(*Client).Get, method set of *Pool: changed from A to B".
+			// An apidiff message looks like "Strand.Endpoint: removed" or "(*Client).Get, method set of *Pool: changed from A to
+			// B".
 			subject, what, _ := strings.Cut(strings.ReplaceAll(change.Message, module+"/", ""), ": ")
 			subject, _, _ = strings.Cut(subject, ",")
 			removals = append(removals, dottedItem(name, withoutReceiver.Replace(subject), what))

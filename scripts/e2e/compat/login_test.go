@@ -44,7 +44,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 
 var loginNote = regexp.MustCompile(`"message": ?"(http://[^"]+)"`)
 
-// logIn submits the form of dcann demo login, as a browser would.
+// logIn submits the form that "dcann demo login" serves, as a browser would.
 func logIn(address, account string) error {
 	jar, _ := cookiejar.New(nil)
 	browser := &http.Client{Jar: jar, Timeout: stepTimeout}

@@ -25,7 +25,7 @@ func (s surface) addJSON(owner, text string) (first any) {
 	}
 }
 
-// addValue adds i with the type of its value, and everything nested in the value.
+// addValue adds the item i, with the type of the given JSON value. It also adds everything nested in that value.
 func (s surface) addValue(i item, value any) {
 	switch value := value.(type) {
 	case nil:

@@ -9,7 +9,7 @@ import "testing"
 type engine struct {
 	name          string // the label in the first line of the guide's code blocks
 	script        string // file name in the engine directory
-	userNamespace bool   // the kubelet runs without cgroups only in a user namespace
+	userNamespace bool   // run in a user namespace, which the kubelet needs if there are no cgroups
 
 	nodeCommand string // runs dcann in the backup container of node %s
 	gateCommand string // runs dcann in the gate's backup container

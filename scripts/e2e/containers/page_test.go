@@ -45,7 +45,7 @@ func parsePage(text string, e engine) map[string]string {
 			commands := block[1]
 			label := engineLabel.FindStringSubmatch(commands)
 			if label == nil || label[1] == e.name {
-				sections[title] += commands + "test $? = 0\n" // set -e ignores a failure before &&
+				sections[title] += commands + "test $? = 0\n" // "set -e" ignores a failure before "&&"
 			}
 		}
 	}
@@ -113,7 +113,8 @@ func (o *operator) try(commands string) (proc.Result, error) {
 	return proc.Exec(ctx, exec.Command("bash", "-euo", "pipefail", "-c", o.prelude+commands))
 }
 
-// wantOutput fails the test unless output contains want. what names the source of the output in the error message.
+// wantOutput fails the test unless output contains the wanted text. The first argument names the source of the output in the
+// error message.
 func (o *operator) wantOutput(what, output, want string) {
 	o.t.Helper()
 	if !strings.Contains(output, want) {

@@ -64,7 +64,7 @@ func upgradeWhileVoterIsDown(o *operator) {
 	started := o.shell(o.engine.startTime)
 	o.shell(o.engine.stopVoter)
 
-	// An interactive shell continues after an error, so turn off set -e.
+	// An interactive shell continues after an error, so turn off "set -e".
 	o.wantRefusal("set +e\n"+o.edited("Upgrade", "--retry 1m", "--retry 10s"), "do not stop node-0 now")
 	o.wantNoRestartSince(started)
 

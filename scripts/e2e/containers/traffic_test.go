@@ -81,7 +81,8 @@ func (o *operator) wantProof() {
 		o.t.TempDir(), o.engine.registryURLs, last))
 }
 
-// startTraffic sends writes and lookups until stop is called. A request that fails despite its retries fails the test.
+// startTraffic sends writes and lookups until the returned function is called. A request that fails despite its retries fails the
+// test.
 func (o *operator) startTraffic() (stop func()) {
 	writer := o.newClient(client.Options{Retry: trafficRetry})
 	reader := o.newClient(client.Options{Retry: trafficRetry})

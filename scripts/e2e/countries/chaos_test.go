@@ -57,7 +57,7 @@ func (a *attack) count(what string) {
 // refusal counts a failed request. If no fault excuses the failure, the test fails, but only at the end, so that the report shows
 // the total.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
-	a.Must(nil) // stop if the run has already failed: then every request fails
+	a.Must(nil) // stop if the run has already failed, because every request would fail too
 	if excused {
 		a.count("excused: " + what)
 		return
@@ -156,8 +156,8 @@ func (a *attack) report() {
 	}
 }
 
-// live updates a passport every few seconds. If moves is set, it also moves the passport to another country about three times per
-// run.
+// live updates a passport every few seconds. If the "moves" argument is true, it also moves the passport to another country about
+// three times per run.
 func (a *attack) live(p *person, moves bool) {
 	pause := max(8*time.Second, a.length/400) // stay within the operation quota
 	for moved := 0; !a.over.Load(); a.Sleep(rand.N(pause)) {

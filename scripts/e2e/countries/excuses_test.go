@@ -30,8 +30,8 @@ const (
 	gateDown
 )
 
-// excuse is a cause that applies during a time interval. It applies to one passport, to one country, or to everything if both
-// fields are empty.
+// excuse is a cause that applies during a time interval. It applies to one passport or to one country. If it names neither, it
+// applies to everything.
 type excuse struct {
 	cause       cause
 	passport    registry.ID
@@ -113,15 +113,16 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// lately returns the time of the oldest failure that the resolver may still have cached. A successful proof clears cached
-// failures, so the caller passes the time of the last one.
+// lately returns the time of the oldest failure that the resolver may still have cached. The argument is the time of the last
+// successful proof, because a proof clears the cached failures.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }
 
 func (s situation) excusesSilence() bool { return s.has(s.asked, nil, resolverDown) }
 
-// excusesRefusal reports whether the resolver's error e is acceptable. proved is when the resolver last verified the passport.
+// excusesRefusal reports whether the resolver's error e is acceptable. The time argument is when the resolver last verified the
+// passport.
 func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 	switch e.Kind {
 	case registry.InTransit:
@@ -155,9 +156,9 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 	case registry.CountryUnverifiable:
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
-		// An outage can begin after the resolver verifies a changed passport, but before it verifies the provider. A new country
-		// counts as a change even without a new operation, because the source country also serves the transfer operation until it
-		// closes the passport.
+		// An outage can begin after the resolver verifies a changed passport, but before it verifies the provider. A passport
+		// also counts as changed if only its country differs. During a move, both countries serve the same transfer operation
+		// until the source closes the passport, so the sequence number may be unchanged.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)
@@ -199,7 +200,8 @@ func (s situation) excusesRead(err error) bool {
 	return s.excusesGate(err)
 }
 
-// judgeRead checks a read that the gate allowed. revoked says whether the gate had already acknowledged the grant's revocation.
+// judgeRead checks a read that the gate allowed. The last argument says whether the gate had already acknowledged the grant's
+// revocation.
 func judgeRead(got, stored string, revoked bool) error {
 	switch {
 	case revoked:

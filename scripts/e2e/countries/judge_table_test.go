@@ -31,7 +31,7 @@ func TestHarnessDetectsEachKindOfWrongResolverResponse(t *testing.T) {
 		"nobody":       func(a *answer) { a.record.Record = nil },
 		"did not live": func(a *answer) { a.record.Proof.Origin = "h/xb" },
 		"shown before": func(*answer) { seen = 1 },
-		// A proof from a second later would have to show the second operation.
+		// If the proof were one second newer, the response would have to show the second operation.
 		"lacks":      func(a *answer) { a.record.Proof.AsOf += 1000 },
 		"its strand": func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
 		"disagree":   func(a *answer) { a.stale = true },

@@ -158,7 +158,7 @@ func (l *lookups) reset() {
 	}
 }
 
-// report describes the longest outage of each watched country since reset, at any resolver.
+// report describes the longest outage of each watched country, at any resolver, since the last call to l.reset.
 func (l *lookups) report() string {
 	var parts []string
 	for _, p := range l.people {
@@ -172,7 +172,7 @@ func (l *lookups) report() string {
 	return strings.Join(parts, "; ")
 }
 
-// causes returns a line for each watcher with a failed lookup since reset.
+// causes returns a line for each watcher that has had a failed lookup since the last call to l.reset.
 func (l *lookups) causes() (lines string) {
 	for _, w := range l.watchers {
 		w.mu.Lock()

@@ -56,7 +56,7 @@ type lifetime struct {
 
 	// These describe the first country, under its current operator.
 	first   *country
-	cluster string // the directory that dcann cluster init wrote
+	cluster string // the directory that "dcann cluster init" wrote
 	witness string // KEY@URL
 	entries int    // number of zone entries generated so far
 	waiting string // file of a zone entry that the board has not yet published
@@ -93,7 +93,8 @@ func (f *lifetime) step(name string, procedure func()) {
 }
 
 // settle waits until lookups work after the board's last decision, and then checks that a write succeeds. The write comes last
-// because it triggers a checkpoint, which could end an outage that an idle registry would not recover from.
+// because it triggers a checkpoint. That checkpoint could end an outage, and so hide that an idle registry would never have
+// recovered.
 func (f *lifetime) settle() {
 	f.awaitZone(f.lookups.resolvers[1])
 	f.lookups.await()

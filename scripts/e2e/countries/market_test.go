@@ -192,7 +192,7 @@ func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) err
 	return nil
 }
 
-// read reads the customer's file, and checks the result. revoked says whether the gate has acknowledged the revocation.
+// read reads the customer's file, and checks the result. The last argument says whether the gate has acknowledged the revocation.
 func (a *attack) read(c *customer, access *company.Access, revoked bool) {
 	asked := time.Now()
 	got, err := fetchFile(a.Ctx, access)

@@ -23,7 +23,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// network holds the directory, the network links and the processes of a run. Each process runs on its own host in wires.
+// network holds the directory, the network links and the processes of a run. Each process runs on its own host of the test
+// network.
 type network struct {
 	*sitetest.Scenario
 
@@ -144,7 +145,7 @@ func (n *network) addResolver(name, flags string) *process {
 	return n.add(name, "resolver --data %s --min-free 32MiB --misses-per-second=-1 %s --listen", name, flags)
 }
 
-// decide has the board change the zone. The arguments are flags of dcann zone propose.
+// decide has the board change the zone. The arguments are flags of "dcann zone propose".
 func (n *network) decide(format string, args ...any) {
 	n.decisions++
 	file := fmt.Sprintf("decision-%d.json", n.decisions)

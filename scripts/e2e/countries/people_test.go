@@ -34,7 +34,7 @@ func (n *network) newVault(c *country) vault {
 	return v
 }
 
-// register makes and accredits an organisation. Its rotation key is in the file name.pem.
+// register creates and accredits an organisation. Its rotation key is in the file NAME.pem.
 func (n *network) register(c *country, name, format string, args ...any) registry.ID {
 	n.Run("key new --out %s.pem", name)
 	id := n.Run("org create --rotation %s.pem %s%s", name, fmt.Sprintf(format, args...), c.writing())

@@ -21,9 +21,9 @@ import (
 
 // This file has the routine events. Each is done with the commands of the runbook.
 
-// stopCosigners stops a witness and the auditor for more than 30 s, after which leaders publish without a cosigner quorum. A
-// country does not need its own witness, so that country is missing only the auditor. The auditor restarts 3 s before the
-// witness, so the other countries are briefly missing only the witness.
+// stopCosigners stops a witness and the auditor for more than 30 s, after which leaders publish without a cosigner quorum. The
+// country that runs the witness does not need its cosignature, and so lacks only the auditor's. The auditor restarts 3 s before
+// the witness, so the other countries briefly lack only the witness's cosignature.
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Kill()
 	a.killed(34*time.Second, nil, auditor)

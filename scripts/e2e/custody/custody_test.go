@@ -55,7 +55,7 @@ type patch struct{ file, line, code string }
 
 func (m mutant) patch() patch { return patch{m.file, m.function, " return nil;"} }
 
-// overlay returns the -overlay flag that makes go build apply the patches.
+// overlay returns the -overlay flag that makes "go build" apply the patches.
 func overlay(t *testing.T, patches ...patch) string {
 	replaced := map[string]string{}
 	for _, p := range patches {

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// This file has the operations on the holder's files. Each runs a command and records its outcome, so that audit can compare
+// This file has the operations on the holder's files. Each runs a command and records its outcome, so that run.audit can compare
 // the vault with what was acknowledged.
 
 // strand is the run's model of one of the holder's strands.
@@ -77,8 +77,8 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 	return res
 }
 
-// newContent writes random bytes to the file "upload", and returns their digest. A gate checks only the size of a file above 256
-// KiB, and leaves the content check to clients.
+// newContent writes random bytes to the file "upload", and returns their digest. For a file larger than 256 KiB, a gate checks
+// only the size, and leaves the content check to clients.
 func (r *run) newContent(s *strand, size int) digest {
 	content := make([]byte, size)
 	for i := range content {
@@ -140,7 +140,7 @@ func (r *run) delete(s *strand) {
 }
 
 func (r *run) deleteFile(s *strand, name string) {
-	if s.at == s.moving { // without the flag, the move would ask whether the file was deleted or lost
+	if s.at == s.moving { // without --keep-deleted, the move would ask whether the file was deleted or lost
 		s.finishWith = "--keep-deleted"
 	}
 	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)

@@ -62,7 +62,7 @@ func (r *run) grant(s *strand) *grantChain {
 	return p
 }
 
-// listed is a line of dcann grant list.
+// listed is a line of the output of "dcann grant list".
 type listed struct{ Name, Status, Grant string }
 
 // has reports whether the listed grant belongs to the chain.

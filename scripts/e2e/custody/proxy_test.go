@@ -46,7 +46,7 @@ type breakpoint struct {
 	reached   chan func(*proc.Process)
 }
 
-// watch runs a command to completion, and calls onHit if it reaches the breakpoint. It returns the command's log.
+// watch runs a command to completion, and calls a.onHit if the command reaches the breakpoint. It returns the command's log.
 func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	var reached chan func(*proc.Process)
 	if a != nil {
@@ -74,7 +74,7 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	}
 }
 
-// hold has the run's goroutine call a.onHit, and reports whether the paused request may proceed.
+// hold asks the run's goroutine to call a.onHit, and reports whether the paused request may proceed.
 func (a *breakpoint) hold(request *http.Request, at *gate) bool {
 	proceed := make(chan bool, 1)
 	select {

@@ -129,7 +129,7 @@ func (r *run) do(who, format string, args ...any) string {
 	return strings.TrimSpace(r.retry(func() result { return r.try(who, format, args...) }).out)
 }
 
-// retry repeats attempt until it succeeds. A usage error fails the run at once.
+// retry repeats the callback until it succeeds. A usage error fails the run at once.
 func (r *run) retry(attempt func() result) (res result) {
 	r.await(func() error {
 		if res = attempt(); res.code == 2 { // usage error

@@ -55,7 +55,7 @@ func stoppedPeer(t *testing.T) fault {
 	return f
 }
 
-// expiredCertificate lets the certificate of n1 expire while it runs.
+// expiredCertificate lets the certificate of n1 expire while the node is running.
 func expiredCertificate(t *testing.T) fault {
 	s := newSite(t)
 	f, n2 := s.startTwoNodes()
@@ -68,7 +68,8 @@ func expiredCertificate(t *testing.T) fault {
 	authority, err := peer.LoadAuthority(read("D/ca.pem"), read("D/ca-key.pem"))
 	storagetest.Must(t, err)
 
-	// A node loads only a valid certificate, so issue short-lived ones until it has loaded one.
+	// A node does not load an expired certificate, so keep issuing short-lived certificates until the node has loaded one in
+	// time.
 	f.inject = func() {
 		testkit.RetryUntilOK(t, func() error {
 			cert, key, err := authority.Issue("n1", nil, time.Now(), 3*time.Second)

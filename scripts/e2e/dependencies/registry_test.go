@@ -119,7 +119,7 @@ func (s *site) startProxy(address string, backendDown *atomic.Bool) {
 	s.T.Cleanup(server.Close)
 }
 
-// startDNS makes dnsmasq the resolver of the test's namespaces, with the names in a hosts file.
+// startDNS makes dnsmasq the DNS server of the test's namespaces. It serves the names in the given hosts file.
 func (s *site) startDNS(hosts string) *proc.Process {
 	const settings = "/etc/resolv.conf"
 	s.WriteFile("resolv.conf", "nameserver 127.0.0.1")

@@ -85,7 +85,7 @@ func get(url string) string {
 
 func readyz(address string) string { return get("http://" + address + "/readyz") }
 
-// expect returns an error unless the start of answer matches a regular expression.
+// expect returns an error unless the start of the response text matches a regular expression.
 func expect(pattern, answer string) error {
 	if !regexp.MustCompile("^" + pattern).MatchString(answer) {
 		return fmt.Errorf("got %q: expected %q", answer, pattern)

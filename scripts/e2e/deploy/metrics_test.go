@@ -107,9 +107,9 @@ var (
 	status   = regexp.MustCompile(`^[1-5]\d\d$`)
 )
 
-// fits checks that the servers export every metric, label and label value used in expr, or in the text that displays its result.
-// A label value that appears only after a failure must instead be named in the metric's help text, or in the gate's OpenAPI file
-// (gateAPI).
+// fits checks that the servers export every metric, label and label value that expr uses. It also checks the text that displays
+// the expression's result. A label value that appears only after a failure must instead be named in the metric's help text, or in
+// the gate's OpenAPI file (gateAPI).
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
 

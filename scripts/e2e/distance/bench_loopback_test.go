@@ -55,7 +55,7 @@ func (c *contender) round() {
 	resolver.Shutdown()
 }
 
-// resolveInBatches resolves ids in batches, and returns their number. It fails unless each result is complete.
+// resolveInBatches resolves ids in batches, and returns len(ids). It fails unless each result is complete.
 func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) int {
 	for batch := range slices.Chunk(ids, wire.MaxResolve) {
 		if failures := resolver.Batch(batch); len(failures) > 0 {

@@ -35,8 +35,8 @@ func init() {
 	flag.DurationVar(&flags.idle, "idle", 10*time.Minute, "how long the part cache asks for nobody, or table waits; at least 1s")
 }
 
-// BenchmarkDistance measures resolvers and an auditor that are far from a busy registry. Each part prints rows of
-// scripts/bench.sh --table.
+// BenchmarkDistance measures resolvers and an auditor that are far from a busy registry. Each part prints rows for
+// "scripts/bench.sh --table".
 func BenchmarkDistance(b *testing.B) {
 	b.Run("lookups", fromAfar((*bench).uncachedLookups))
 	b.Run("contact", fromAfar((*bench).firstLookups))
@@ -49,7 +49,7 @@ func BenchmarkDistance(b *testing.B) {
 	b.Run("again", inTwoWorlds(compareProvingAgain))
 }
 
-// BenchmarkFollow prints rows of scripts/bench.sh --table for a resolver that follows the registry's log.
+// BenchmarkFollow prints the rows of "scripts/bench.sh --table" for a resolver that follows the registry's log.
 func BenchmarkFollow(b *testing.B) {
 	b.Run("changes", fromAfar((*bench).followedChanges))
 	b.Run("cache", fromAfar((*bench).followedCache))

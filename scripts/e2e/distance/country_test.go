@@ -68,7 +68,7 @@ func (w *World) found() {
 	})
 }
 
-// newCountry writes the files of a country and its witness, and its root zone entry to CODE.json.
+// newCountry writes the files of a country and its witness. It writes the country's root zone entry to CODE.json.
 func (w *World) newCountry(code registry.Country, nodes int) *Country {
 	site := w.Site(string(code))
 	var members, endpoints string
@@ -151,7 +151,7 @@ func (c *Country) BundleRequestCount() (sum int) {
 	return sum
 }
 
-// StartWriteLoad creates perSecond passports a second in the background, until stop is called.
+// StartWriteLoad creates perSecond passports a second in the background, until the returned function is called.
 func (c *Country) StartWriteLoad(perSecond int) (stop func()) {
 	stopped := make(chan struct{})
 	c.world.Work.Go(func() {

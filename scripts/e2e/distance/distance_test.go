@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) {
 	// The servers have real deadlines and are mostly idle, so give them CPU priority over other tests on the machine.
-	_ = sitetest.SetNiceness(-20) // it needs root, which each test checks
+	_ = sitetest.SetNiceness(-20) // fails without root, which each test checks for
 	e2e.Main(m)
 }
 

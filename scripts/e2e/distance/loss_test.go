@@ -38,7 +38,7 @@ func TestLookupsSucceedOverLossyAndSlowLinks(t *testing.T) {
 	})
 }
 
-// withResolver calls scene with a new resolver that has already contacted the first country.
+// withResolver passes the callback a new resolver that has already contacted the first country.
 func (r *run) withResolver(scene func(*Server)) {
 	company := r.Site("company")
 	company.SetLinks(LosslessLink)

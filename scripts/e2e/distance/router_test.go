@@ -116,7 +116,7 @@ func (d *direction) schedule(size int, now time.Time) (due time.Time, arrives bo
 func (d *direction) deliver() {
 	for p := range d.inFlight {
 		time.Sleep(time.Until(p.due))
-		_, _ = d.to.link.Write(p.data) // it fails once the site is closed
+		_, _ = d.to.link.Write(p.data) // Write fails once the site is closed
 	}
 }
 

@@ -55,7 +55,7 @@ type run struct {
 	userServers []*Server
 }
 
-// newRun creates the passports. Those in xb use a vault in xa, so that their lookups involve two countries.
+// newRun creates the passports. The passports of country xb use a vault in xa, so that their lookups involve two countries.
 func newRun(t *testing.T, w *World, load load) *run {
 	count := load.lookups*int(load.duration.Seconds()) + load.spare
 	providers := []*Provider{w.Countries[0].Vault, w.Countries[0].Vault, w.Countries[2].Vault}

@@ -9,7 +9,7 @@ import (
 
 func once(_ job, send func()) { send() }
 
-// repeatUntil calls send at least once, and then every two seconds until over returns true.
+// repeatUntil calls the "send" function at least once, and then every two seconds until the "over" function returns true.
 func (r *run) repeatUntil(over func() bool, send func()) {
 	const pause = 2 * time.Second
 	send()

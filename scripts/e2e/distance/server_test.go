@@ -50,7 +50,7 @@ func (s *Server) StartWith(flags, replaced string) {
 	s.awaitReady()
 }
 
-// Pause suspends the process until resume is called.
+// Pause suspends the process until the returned function is called.
 func (s *Server) Pause() (resume func()) {
 	s.Signal(syscall.SIGSTOP)
 	return func() { s.Signal(syscall.SIGCONT) }

@@ -57,13 +57,13 @@ type World struct {
 	resolvers atomic.Int32 // number of resolvers started so far
 }
 
-// Run creates a world in which all sites run the given dcann binary, and calls play through sitetest.RunScenario. The world is torn down
-// when t ends.
+// Run creates a world in which all sites run the given dcann binary, and runs the callback through sitetest.RunScenario. The
+// world is torn down when t ends.
 func Run(t testing.TB, program string, config Config, play func(*World)) {
 	t.Helper()
 	testkit.FailUnlessRoot(t)
 	sitetest.RunScenario(t, program, func(d *sitetest.Scenario) {
-		d.CommandTimeout = time.Hour // a benchmark's audit or watch is one command
+		d.CommandTimeout = time.Hour // long, because a benchmark runs a whole audit or watch as one command
 		w := &World{Scenario: d, config: config}
 		t.Cleanup(w.close)
 

@@ -132,7 +132,7 @@ func (n *Node) tableSizes() (map[string]int64, error) {
 
 	sizes := make(map[string]int64, len(files))
 	for _, f := range files {
-		if info, err := f.Info(); err == nil { // otherwise a compaction has just deleted it
+		if info, err := f.Info(); err == nil { // an error means that a compaction has just deleted the file
 			sizes[f.Name()] = info.Size()
 		}
 	}

@@ -28,8 +28,8 @@ type MixedLoadResult struct {
 	IdlePercent float64
 }
 
-// MeasureMixedLoad sends MixedWritesPerSecond creates and MixedLookupsPerSecond random lookups a second, concurrently. The new
-// passports have the same country and provider as the given population.
+// MeasureMixedLoad sends create operations and random lookups concurrently, at the rates MixedWritesPerSecond and
+// MixedLookupsPerSecond. The new passports have the same country and provider as the given population.
 func (n *Node) MeasureMixedLoad(like *population.Population, duration time.Duration) (MixedLoadResult, error) {
 	people, err := population.New(like.Country, like.Provider, int(MixedWritesPerSecond*duration.Seconds()))
 	if err != nil {
@@ -77,7 +77,8 @@ func readMachineTicks() (machineTicks, error) {
 	return parseMachineTicks(string(stat))
 }
 
-// parseMachineTicks parses the first line of /proc/stat: see proc_stat(5). Guest time is already included in user and nice.
+// parseMachineTicks parses the first line of /proc/stat: see proc_stat(5). The columns "user" and "nice" already include guest
+// time.
 func parseMachineTicks(stat string) (machineTicks, error) {
 	var user, nice, system, idle, iowait, irq, softirq, steal int64
 	_, err := fmt.Sscan(strings.TrimPrefix(stat, "cpu "), &user, &nice, &system, &idle, &iowait, &irq, &softirq, &steal)

@@ -154,8 +154,8 @@ func (p *Passport) NewReplaceGrantKeyOperation() []byte {
 	return p.sign(p.signingInput(p.updateMembers(), "grant-2", p.keys[nextGrantKey]))
 }
 
-// NewRemoveStrandOperation returns an alternative second operation, which replaces the strand with a decoy. The strongest key signs it, so
-// the registry erases the strand immediately.
+// NewRemoveStrandOperation returns an alternative second operation, which replaces the strand with a decoy. The strongest key
+// signs this operation, so the registry erases the strand immediately.
 func (p *Passport) NewRemoveStrandOperation() []byte {
 	without := *p
 	for i := range without.digests {

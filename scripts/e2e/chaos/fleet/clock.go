@@ -15,8 +15,8 @@ import (
 // tag reads it.
 func (n *Node) clockFile() string { return n.fleet.site.Path(n.Name + ".clock") }
 
-// SetClockOffset offsets the node's wall clock: forward if by is positive, back if it is negative. 0 restores the correct time. The
-// offset survives restarts.
+// SetClockOffset offsets the node's wall clock. A positive offset sets it forward, a negative one sets it back, and 0 restores
+// the correct time. The offset survives restarts.
 func (n *Node) SetClockOffset(by time.Duration) error {
 	next := n.clockFile() + ".new"
 	err := os.WriteFile(next, fmt.Appendf(nil, "%.3f\n", by.Seconds()), 0o600)

@@ -156,7 +156,7 @@ func (n *Node) runOnce(ctx context.Context, host int, env ...string) (Exit, erro
 	defer log.Close()
 	cmd := n.command(host, env...)
 	r, err := proc.Exec(ctx, cmd)
-	if cmd.ProcessState == nil { // if the process started, err only means that ctx is done
+	if cmd.ProcessState == nil { // the process never started; if it had, err would only mean that ctx is done
 		return Exit{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
 	_, err = log.WriteString(r.Stdout + r.Stderr)

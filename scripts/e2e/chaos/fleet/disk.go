@@ -54,8 +54,9 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 	return d, d.attach()
 }
 
-// attach mounts the file system, and retries until it is writable. The kernel reuses the previous mount as long as any process
-// holds it, even just to look up a path. After a power cut, the previous mount is shut down, so every call on it fails.
+// attach mounts the file system, and retries until it is writable. Retries are needed after a power cut, which leaves the
+// previous mount shut down, so that every call on it fails. The kernel reuses that mount as long as any process holds it, even
+// just to look up a path.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
@@ -65,7 +66,7 @@ func (d *disk) attach() error {
 		switch {
 		case err == nil:
 			return unix.Close(f)
-		case !errors.Is(err, unix.EIO): // only EIO means a shut-down mount; the disk may just be full
+		case !errors.Is(err, unix.EIO): // EIO means that the mount is shut down; another error may just mean a full disk
 			return nil
 		case time.Since(began) > attachTimeout:
 			return fmt.Errorf("write to %s, just mounted: %w", d.mount, err)

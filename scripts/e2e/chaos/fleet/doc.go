@@ -3,8 +3,8 @@
 // It starts a node on another node's data, or on an old copy of its own. It skews their clocks. Package nemesis chooses the
 // faults, and package load runs the clients.
 //
-// A fleet has three voters and a read replica. It sets them up with dcann cluster init and starts them with dcann serve, as an
-// operator would. A node that exits on its own is restarted, as under systemd.
+// A fleet has three voters and a read replica. It sets them up with "dcann cluster init" and starts them with "dcann serve", as
+// an operator would. A node that exits on its own is restarted, as under systemd.
 //
 // Two kinds of faults need root, with capabilities that most containers withhold. Each has its own switch in Config, so that a
 // run without them cannot be mistaken for a run with them:

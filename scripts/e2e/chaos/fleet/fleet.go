@@ -31,7 +31,7 @@ type Config struct {
 	Env        []string     // extra environment variables for all nodes
 	Log        *slog.Logger // logs unexpected node exits; may be nil
 
-	Init        []string // extra arguments for dcann cluster init
+	Init        []string // extra arguments for "dcann cluster init"
 	MemoryBytes int64    // memory limit per node, or 0 for none: needs root
 }
 
@@ -105,7 +105,7 @@ func (f *Fleet) provision(n *Node) {
 	}
 }
 
-// ClusterDir returns the directory that dcann cluster init has written.
+// ClusterDir returns the directory that "dcann cluster init" has written.
 func (f *Fleet) ClusterDir() string { return f.site.Path("d") }
 
 // Nodes returns all nodes, the replica last.

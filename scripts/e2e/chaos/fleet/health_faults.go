@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// FailDiskWrites makes the node's file system reject all writes, as the kernel does after an error. PowerCut remounts it, which clears
-// the fault.
+// FailDiskWrites makes the node's file system reject all writes, as the kernel does after an error. CutPower remounts the file
+// system, which clears the fault.
 func (n *Node) FailDiskWrites() error {
 	if _, err := run("mount", "-o", "remount,abort", n.dir); err != nil {
 		return err
@@ -65,8 +65,8 @@ func (n *Node) BlockPort() (undo func() error, _ error) {
 	return func() error { return rule("del") }, rule("add")
 }
 
-// RestartWithEditedFile edits one of the node's configuration files and restarts the node. undo restores the file and restarts the node
-// again.
+// RestartWithEditedFile edits one of the node's configuration files and restarts the node. The returned function restores the
+// file and restarts the node again.
 func (n *Node) RestartWithEditedFile(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
 	path := n.fleet.site.Path(filepath.Join("d", n.Name, file))
 	old, err := os.ReadFile(path)

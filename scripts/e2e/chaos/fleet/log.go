@@ -46,8 +46,8 @@ func (n *Node) pipeLog() (*os.File, error) {
 	return w, nil
 }
 
-// StallServerLog stops draining the node's server log until ResumeServerLog. It also fills the pipe, so that the node's next log write
-// blocks.
+// StallServerLog stops draining the node's server log until ResumeServerLog is called. It also fills the pipe, so that the node's
+// next log write blocks.
 func (n *Node) StallServerLog() {
 	n.reading.Lock()
 	n.mu.Lock()

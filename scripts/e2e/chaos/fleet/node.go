@@ -46,14 +46,14 @@ type Node struct {
 // restartDelay is how long the supervisor waits before it restarts a node. The delay is shorter than in the systemd unit.
 const restartDelay = 200 * time.Millisecond
 
-// RetainedRaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
-// node that was down for a few seconds needs a full snapshot.
+// RetainedRaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted
+// constantly and a node that was down for a few seconds needs a full snapshot.
 const RetainedRaftLogBytes = 1 << 20
 
 // URL returns the address for clients.
 func (n *Node) URL() string { return "http://" + n.HTTP }
 
-// ConfigFile returns the path of the node's configuration file, which dcann cluster init wrote.
+// ConfigFile returns the path of the node's configuration file, which "dcann cluster init" wrote.
 func (n *Node) ConfigFile() string { return filepath.Join(n.fleet.ClusterDir(), n.Name, "node.yaml") }
 
 func (n *Node) DataDir() string { return filepath.Join(n.dir, "data") }
@@ -97,8 +97,8 @@ func (n *Node) spawn() error {
 	return nil
 }
 
-// command returns the node's dcann serve command. host is the number of the network host on which it runs, usually n.number. env
-// overrides the node's usual environment.
+// command returns the node's "dcann serve" command. host is the number of the network host on which it runs, usually n.number.
+// env overrides the node's usual environment.
 func (n *Node) command(host int, env ...string) *exec.Cmd {
 	s := n.site.WithCommandPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
 	return s.ProgramCommand(s.Program, "serve", "--config", n.ConfigFile())
@@ -177,7 +177,8 @@ func (n *Node) expectExit() (p *proc.Process, gone <-chan struct{}) {
 	return n.process, n.gone
 }
 
-// Freeze suspends the process with SIGSTOP, until Continue. It reports whether a process was running and is now suspended.
+// Freeze suspends the process with SIGSTOP, until Unfreeze is called. It reports whether a process was running and is now
+// suspended.
 func (n *Node) Freeze() bool {
 	if !n.signal(syscall.SIGSTOP) {
 		return false

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The harness compiles on macOS, because go test ./... builds every package. It runs only on Linux.
+// The harness compiles on macOS, because "go test ./..." builds every package. It runs only on Linux.
 var errNeedsLinux = errors.New("the fault harness needs Linux")
 
 func syncFileSystem(*os.File) error                         { return errNeedsLinux }

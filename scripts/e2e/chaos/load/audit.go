@@ -16,12 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// auditors is how many passports Audit checks concurrently.
+// auditors is how many passports CheckAcknowledgedWrites checks concurrently.
 const auditors = 16
 
-// CheckAcknowledgedWrites runs after all faults are repaired. It checks that every node holds every acknowledged operation, and reports missing
-// ones to Config.Violation. It also makes a final linearizable read of each passport at each node, and appends it to the
-// passport's history for history.Check. It returns an error if a node does not respond.
+// CheckAcknowledgedWrites runs after all faults are repaired. It checks that every node holds every acknowledged operation, and
+// reports missing ones to Config.Violation. It also makes a final linearizable read of each passport at each node, and appends
+// the read to the passport's history for history.Check. It returns an error if a node does not respond.
 func (l *Load) CheckAcknowledgedWrites(ctx context.Context, subjects []*history.PassportHistory) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
@@ -36,7 +36,7 @@ func (l *Load) CheckAcknowledgedWrites(ctx context.Context, subjects []*history.
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// auditor is the client number under which Audit records its final reads.
+// auditor is the client number under which CheckAcknowledgedWrites records its final reads.
 const auditor = 1 << 20
 
 func (l *Load) audit(ctx context.Context, s *history.PassportHistory) error {

@@ -20,7 +20,7 @@ type Stats struct {
 	LongestGap, GapAt time.Duration
 }
 
-// counts collects what Counts reports. It is safe for concurrent use.
+// counts collects the numbers that Load.Stats reports. It is safe for concurrent use.
 type counts struct {
 	mu sync.Mutex
 	Stats
@@ -76,7 +76,7 @@ func (c *counts) snapshot() Stats {
 	return s
 }
 
-// CallKinds returns the keys of Counts.Calls, in the order in which the summary prints them.
+// CallKinds returns the keys of Stats.Calls, in the order in which the summary prints them.
 func CallKinds() []string {
 	b := string(wire.Bounded)
 	s := string(wire.Stale)

@@ -135,7 +135,7 @@ type client struct {
 	random *rand.Rand
 	// index is the highest Dcann-Index header in the responses to this client's writes. Some reads send it as min_index.
 	index uint64
-	// pending is an operation whose outcome is unknown, and c.of is the passport that it belongs to.
+	// pending is an operation whose outcome is unknown. The field "of" is the passport that it belongs to.
 	pending *registry.Operation
 	of      *file
 }

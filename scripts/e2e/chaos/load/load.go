@@ -22,8 +22,8 @@ type Config struct {
 	Seed  uint64
 	Start time.Time // start of the run; event times are relative to it
 
-	// Done receives a passport's history after its last call. Violation receives invalid responses and Audit's findings. Both may
-	// be called concurrently.
+	// Done receives a passport's history after its last call. Violation receives invalid responses, and the findings of
+	// CheckAcknowledgedWrites. Both may be called concurrently.
 	Done      func(*history.PassportHistory)
 	Violation func(history.Violation)
 }

@@ -85,7 +85,7 @@ func (c *claims) free(n *fleet.Node) {
 	c.freed = make(chan struct{})
 }
 
-// wait calls try, with mu held, until it returns true. It returns false when ctx is done.
+// wait calls the try function, with mu held, until that function returns true. wait returns false when ctx is done.
 func (c *claims) wait(ctx context.Context, try func() bool) bool {
 	for {
 		c.mu.Lock()

@@ -51,8 +51,8 @@ const (
 	mostWrong  = 10 * 365 * 24 * time.Hour
 )
 
-// wrongBy returns an offset between leastWrong and mostWrong, negated if back is true. part is a number between 0 and 1 that
-// selects the offset on a logarithmic scale, so that seconds are as likely as hours or years.
+// wrongBy returns a clock offset between leastWrong and mostWrong, negated if the "back" argument is true. The "part" argument,
+// between 0 and 1, selects the offset on a logarithmic scale, so that seconds are as likely as hours or years.
 func wrongBy(part float64, back bool) time.Duration {
 	by := time.Duration(float64(leastWrong) * math.Pow(float64(mostWrong)/float64(leastWrong), part))
 	if back {

@@ -102,7 +102,7 @@ func (l *lane) two() (*fleet.Node, *fleet.Node) {
 	return l.fleet.Nodes()[order[0]], l.fleet.Nodes()[order[1]]
 }
 
-// withCopy copies a node's data while the node is down, starts the node again, and calls do with the copy.
+// withCopy copies a node's data while the node is down, starts the node again, and passes the copy to the callback.
 func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(data string) error) (err error) {
 	dir, err := os.MkdirTemp("", "dcann-copy.")
 	if err != nil {

@@ -65,7 +65,7 @@ func noDescriptors(_ context.Context, p Target) (func() error, error) {
 	return keepUp(time.Second, starve, func() error { return p.ExhaustFileDescriptors(false) }), nil
 }
 
-// keepUp calls strike periodically. The returned function stops these calls, and then calls undo.
+// keepUp calls the "strike" function periodically. The returned function stops these calls, and then calls the "undo" function.
 func keepUp(every time.Duration, strike, undo func() error) (heal func() error) {
 	end := make(chan struct{})
 	ended := make(chan error)

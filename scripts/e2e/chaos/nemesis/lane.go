@@ -120,8 +120,8 @@ func (n *Nemesis) InjectedCounts() map[Kind]int {
 	return maps.Clone(n.done)
 }
 
-// SetMaxFaultsPerKind limits how many times each kind of fault is injected. Once a kind reaches the limit, it stops competing with the
-// other kinds for nodes.
+// SetMaxFaultsPerKind limits how many times each kind of fault is injected. Once a kind reaches the limit, it stops competing
+// with the other kinds for nodes.
 func (n *Nemesis) SetMaxFaultsPerKind(times int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -179,8 +179,8 @@ func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
 }
 
-// claim passes the current leader to pick, and claims the node that pick returns. It retries if the picked node gained or lost
-// leadership while the lane waited for the claim.
+// claim claims the node that the callback picks. The callback receives the current leader. If the picked node gained or lost
+// leadership while the lane waited for it, claim retries.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
 		leader, _ := l.fleet.Leader(ctx)
