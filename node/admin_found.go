@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// foundingTimeout is how long one POST /cluster/found waits for the bootstrap. It exceeds cluster.Config.FoundingWait at the
-// longest election timeout, and is shorter than the command's own response timeout.
+// foundingTimeout is how long one POST /cluster/found waits for the bootstrap. It is longer than cluster.Config.FoundingWait,
+// even with the longest election timeout, and shorter than the command's own response timeout.
 const foundingTimeout = 20 * time.Second
 
-// The "found" method lets the founding members bootstrap the registry while the call is in progress. It returns nil once this
-// node is ready. The error's kind is Conflict if the registry already exists, and Unavailable if the node is still waiting for
-// something else.
+// found serves POST /cluster/found, and returns nil once this node is ready. While the call is in progress, the founding members
+// may bootstrap the registry. The error's kind is Conflict if the registry already exists, and Unavailable if the node is still
+// waiting for something else.
 func (n *Node) found(ctx context.Context) error {
 	exists := false
 	n.withSession(func(s *session) { exists = s.store.Policy() != nil })

@@ -124,8 +124,8 @@ func TestAdminOverTCPRequiresTokenAndRejectsBrowsers(t *testing.T) {
 	}
 }
 
-// The unix socket's file mode keeps other users out, so it needs no token. The Host header may have any value, because curl
-// --unix-socket sends whatever host the URL has.
+// The unix socket's file mode keeps other users out, so the socket needs no token. The Host header may have any value, because
+// "curl --unix-socket" sends whatever host the URL has.
 func TestAdminOverUnixSocketNeedsNoToken(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.Admin = "" })

@@ -52,8 +52,8 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	}
 }
 
-// newerBackup returns the later of two backups: the known one, which may be nil, and the member's. The seconds parameter is the
-// Unix time of the member's backup, or 0 if it has none.
+// newerBackup returns the later of two backups: the known one, which may be nil, and the member's. The argument "seconds" is the
+// Unix time of the member's backup, or 0 if the member has none.
 func newerBackup(known *wire.RecordedBackup, member string, seconds int64) *wire.RecordedBackup {
 	at := wire.Time(registry.MillisOf(time.Unix(seconds, 0)))
 	if seconds == 0 || known != nil && known.Time >= at {

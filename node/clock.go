@@ -13,8 +13,8 @@ import (
 // maxAhead is the maximum number of log entries in a wire.ClockReport.
 const maxAhead = 100
 
-// clockReport adds to r the log entries whose time is ahead of this node's clock. r.Written gets the first maxAhead of these
-// entries, and r.Count gets their total number.
+// clockReport adds to r the log entries whose time is ahead of this node's clock. It puts the first maxAhead of these entries in
+// r.Written, and their total number in r.Count.
 func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	if r.Ahead == 0 {
 		return r, nil

@@ -10,7 +10,7 @@ import (
 const periodsPerDeadline = 3
 
 // scrubTimes returns the minimum and maximum interval between two erasure scrubs, and the erasure deadline. The results depend on
-// whether ScrubEvery and EraseWithin are set, so withDefaults fills in neither.
+// whether ScrubEvery and EraseWithin are set, so withDefaults must leave both fields alone.
 func (c Config) scrubTimes() (shortest, longest, deadline time.Duration) {
 	if c.ScrubEvery != 0 && c.EraseWithin == 0 {
 		period := min(c.ScrubEvery, math.MaxInt64/periodsPerDeadline)

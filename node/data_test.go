@@ -41,7 +41,8 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 
 	c := Config{Data: data, HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 
-	// The first round makes the files and loosens their permissions. The second start must correct the directories.
+	// The node starts twice. After the first start, the test loosens the permissions of the files. The second start must correct
+	// the directories.
 	for _, first := range []bool{true, false} {
 		n, err := openNode(t, c)
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 // between startFree and Config.MinFree, the node starts and serves reads, but rejects writes.
 const startFree = 8 << 20
 
-// checkSpace returns an error if less than min bytes are free under dir. Opening the files could then fail
+// checkSpace returns an error if fewer than "min" bytes are free under dir. With so little space, opening the files could fail
 // halfway. The error's kind is Unavailable.
 func checkSpace(dir string, min uint64) error {
 	free, err := vfsutil.FreeSpace(dir)

@@ -75,7 +75,7 @@ type serverGroup struct {
 	failing  string                                               // for messages: describes a server that does not work
 	together string                                               // message for when all servers work but share one machine; may be empty
 	hosts    map[string]string                                    // server name -> host
-	works    func(ctx context.Context, name string) (bool, error) // the error says why not, unless the status output already does
+	works    func(ctx context.Context, name string) (bool, error) // the error may be nil if the status output shows the fault
 	enough   func(working map[string]bool) bool                   // whether these servers suffice
 }
 

@@ -49,8 +49,8 @@ func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 	return markers
 }
 
-// resetMarkerFile is an additional marker file, which Reset leaves in the data directory. In a container, there is no other
-// marker file.
+// resetMarkerFile is an additional marker file, which ResetData leaves in the data directory. A node in a container needs it,
+// because such a node has no marker file elsewhere.
 const resetMarkerFile = "founded"
 
 // existingMarkerFiles returns the paths of the founding marker files that exist, including resetMarkerFile. If any exists, the

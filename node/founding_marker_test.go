@@ -19,7 +19,7 @@ func TestNodeWarnsWhileBootstrapMarkerFileIsUnwritable(t *testing.T) {
 		c.Dev = false
 		c.Policy = policy
 		c.LogHost = "registry.example"
-		c.CheckpointSigner = testkit.Key() // so there is no key file, and no marker file beside it
+		c.CheckpointSigner = testkit.Key() // without a key file, no marker file can be written beside the key
 		c.MarkerDir = markerDir
 	})
 	warnings := func() []string { return n.checks(n.current.Load()).Warnings() }

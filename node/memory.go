@@ -34,8 +34,9 @@ const (
 	// baseMemory is what a busy node needs besides its budgets and the Merkle map.
 	baseMemory = 88 << 20
 
-	// mapCopies is how many copies of the top of the Merkle map can be in memory at once. A backup or a full check opens a
-	// snapshot of the state, loads the stored map to compare it, and rebuilds it from the rows.
+	// mapCopies is how many copies of the top of the Merkle map can be in memory at once. Besides the live copy, a backup or a
+	// full check needs three: it opens a snapshot of the state, loads the stored map for comparison, and rebuilds the map from
+	// the rows.
 	mapCopies = 4
 )
 

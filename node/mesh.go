@@ -281,8 +281,8 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	}
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
 
-	// Any of these connections may carry a snapshot. The error can be ignored: without this timeout, a snapshot transfer just
-	// survives only shorter outages.
+	// Any of these connections may carry a snapshot. The error can be ignored: if this timeout is not set, a snapshot transfer
+	// still works, but gives up sooner during a network outage.
 	_ = peer.SetTCPUserTimeout(conn, peerrpc.SnapshotStallTimeout)
 
 	l.mu.Lock()

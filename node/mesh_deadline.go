@@ -34,7 +34,7 @@ type progressConn struct {
 	written int64         // bytes written since the last SetDeadline
 }
 
-// SetDeadline sets the deadline, and stores the time remaining until it as the timeout for each chunk.
+// SetDeadline sets the deadline to t, and uses the time left until t as the timeout for each chunk.
 func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
 	c.written = 0

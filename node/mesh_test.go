@@ -78,7 +78,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	return open("a"), open("b")
 }
 
-// connect links two nodes, so that node a can call node b. The answer argument handles the calls that b receives.
+// connect links two nodes, so that node a can call node b. The handler "answer" serves the calls that b receives.
 func connect(t *testing.T, answer peerrpc.Handler) (a, b peerrpc.Links) {
 	t.Helper()
 	pa, pb := openPeers(t)
@@ -164,7 +164,7 @@ func TestClosingPeerLinksWaitsForRunningCalls(t *testing.T) {
 	}()
 	caller.Wait() // Close has ended the connection
 	select {
-	case <-closed: // too early: the goroutine above reports it
+	case <-closed: // Close returned too early; the goroutine above reports that
 	case <-time.After(100 * time.Millisecond): // no event signals that Close is blocked, so wait a little
 	}
 	close(gate)

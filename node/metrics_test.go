@@ -45,7 +45,7 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 		t.Fatal(err)
 	}
 	res.Body.Close()
-	n.current.Load().metrics.MustRegister(zonewatch.Metrics(new(federation.Follower))) // this node follows no zone
+	n.current.Load().metrics.MustRegister(zonewatch.Metrics(new(federation.Follower))) // added by hand: the node has no zone
 	families, err := n.current.Load().metrics.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestMetricsTable(t *testing.T) {
 // budgetMetric matches a metric in backquotes, and captures its name and its optional label and value.
 var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 
-// The thousands pattern matches the comma in a number like 4,096.
+// thousands matches the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
 // TestDocumentedLimitsMatchCode compares the table of budgets in limits.md with the constants of this package. node/api and

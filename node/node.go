@@ -124,7 +124,7 @@ func (c Config) complete() (Config, error) {
 	}
 	c.Data = data
 	c = c.withDefaults()
-	return c, c.Validate() // again, because the default admin socket under Data may have too long a path
+	return c, c.Validate() // validate again: the default admin socket's path may be too long
 }
 
 // open opens the parts of n. After an error, Close closes the parts that are open.

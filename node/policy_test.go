@@ -37,7 +37,7 @@ func signedPolicy(t *testing.T, country registry.Country) (path string, p *regis
 	return path, p
 }
 
-// A node's settings must not contradict the policy that its registry has stored. The want field lists parts of the error, or is
+// A node's settings must not contradict the policy that its registry has stored. The field "want" lists parts of the error, or is
 // nil if the settings are accepted. Each call of signedPolicy uses a new accreditation key.
 func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	t.Parallel()
@@ -145,7 +145,7 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 	}
 }
 
-// A new registry reads its first policy from a file, or generates one with --dev. An empty want field means success.
+// A new registry reads its first policy from a file, or generates one with --dev. An empty "want" means success.
 func TestFirstPolicy(t *testing.T) {
 	t.Parallel()
 	file, _ := signedPolicy(t, "fr")

@@ -73,9 +73,9 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	return check()
 }
 
-// checkWithdrawn returns an error if the new policy p keeps an accreditation key that the current policy (inForce) has, but the
-// country's root zone entry c does not list. Usually the board has removed such a key, perhaps after a theft, so the error must
-// not advise adding it again.
+// checkWithdrawn returns an error if the new policy p keeps an accreditation key that the root zone does not list. inForce is the
+// current policy, and c is the country's entry in the zone. Usually the board has removed such a key, perhaps after a theft, so
+// the error must not advise adding it again.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {

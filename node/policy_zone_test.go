@@ -30,7 +30,7 @@ func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 		{"xa.example/xa", []string{ended, present, next}, ""},
 		{"xa.example/xa", []string{ended}, "lists no checkpoint key"}, // the key is no longer current
 		{"xa.example/xa", []string{next}, "lists no checkpoint key"},  // the key is for another log
-		{"", []string{next}, ""},                                      // after a restore, nothing is published before this policy
+		{"", []string{next}, ""},                                      // no origin: a restored registry has published nothing yet
 
 		// The second key is not in the root zone.
 		{"xa.example/xa", []string{present, "xa.example/xa+4+d"}, "add xa.example/xa+4+d to logs"},

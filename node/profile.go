@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// essentialSettings determine whether clients accept a leader's proofs. If voters differ in one of these settings, that causes a
-// warning. A difference in any other setting may be intended, and causes only a note.
+// essentialSettings determine whether clients accept a leader's proofs. A difference between voters in one of these settings
+// causes a warning. A difference in any other setting may be intended, and causes only a note.
 var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
 
 // profile implements cluster.Config.Profile.
@@ -117,7 +117,7 @@ func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.NodeProf
 	}
 }
 
-// addStaleLists warns about each member whose 'node' setting does not match the current voters. Members with the same mistakes
+// addStaleLists warns about each member whose "node" setting does not match the current voters. Members with the same mistakes
 // share a warning.
 func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	if o.Node != o.Leader {

@@ -13,7 +13,7 @@ import (
 )
 
 // A node's configured node list must contain every voter with its correct address. It may contain a node that is still joining,
-// but no replica or unknown node. An empty want field means that the list is correct.
+// but no replica or unknown node. An empty "want" means that the list is correct.
 func TestOutdatedVoterListIsDetected(t *testing.T) {
 	t.Parallel()
 	members := []wire.NodeStatus{

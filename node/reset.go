@@ -37,12 +37,12 @@ const (
 
 var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$`)
 
-// ResetData empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a new
-// subdirectory of Config.Data, and returns that subdirectory's path, or "" if the node had no data. Keys and other files are left
-// in place. A node that had data never bootstraps a registry again.
+// ResetData empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a
+// new subdirectory of Config.Data, and returns that subdirectory's path, or "" if the node had no data. Keys and other files are
+// left in place. A node that had data never bootstraps a registry again.
 //
-// If Reset is interrupted, the directory is unusable until Reset is repeated. The error's kind is Unavailable if the node is
-// running.
+// If ResetData is interrupted, the directory is unusable until ResetData is called again. The error's kind is Unavailable if the
+// node is running.
 func ResetData(config Config) (oldData string, err error) {
 	config, err = config.complete()
 	if err != nil {
@@ -92,7 +92,7 @@ func resetLocked(config Config) (oldData string, err error) {
 	return oldData, nil
 }
 
-// movesAtReset reports whether Reset moves this entry of the data directory: the Raft log, a state, or metadata about them.
+// movesAtReset reports whether ResetData moves this entry of the data directory: the Raft log, a state, or metadata about them.
 func movesAtReset(name string) bool {
 	switch name {
 	case raftDir, startup.RestoreMarkerFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.UptimeHistoryFile:
@@ -132,8 +132,8 @@ func checkResetFinished(data string) error {
 	return nil
 }
 
-// PurgeOldData deletes the old-data subdirectories that Reset has created, and returns their paths. It touches nothing else, so
-// the node may be running. If there is something to delete, it first calls check(), and aborts if that call returns an error.
+// PurgeOldData deletes the old-data subdirectories that ResetData has created, and returns their paths. It touches nothing else,
+// so the node may be running. If there is something to delete, it first calls check(), and aborts if that call returns an error.
 func PurgeOldData(config Config, check func() error) (deleted []string, err error) {
 	config, err = config.complete()
 	if err != nil {

@@ -135,8 +135,8 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
-		// If checkProof fails, skip the probe. The probe would fail too, with a vaguer reason. Its error would then stay stored
-		// until the next tick, even if the cause were fixed earlier.
+		// If checkProof has failed, skip the probe, which would fail too, with a vaguer reason. That probe error would then be
+		// reported until the next tick, even if the cause were fixed earlier.
 		if provable {
 			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached witness responses
 			_, _, err = r.Inspect(ctx, n.Country())

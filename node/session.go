@@ -156,7 +156,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	}
 
 	// A marker file shows that this registry has run before. If one exists, a node without data waits for another member instead
-	// of bootstrapping a second registry. It also logs advice for the case that no member is left. A node with data, such as a
+	// of bootstrapping a second registry. While it waits, it logs what to do if no member is left. A node with data, such as a
 	// restored one that waits for the others, does not need that advice.
 	markers := n.existingMarkerFiles()
 	c.Founded = len(markers) > 0
@@ -336,9 +336,9 @@ func (n *Node) publicHandler() http.Handler {
 	})
 }
 
-// inSession returns a handler that passes each request to the handler that handlerFor returns for the current session. If there
-// is no session, the request waits up to openingWait for one, and then goes to noSession. If the node is waiting for other nodes,
-// which can take long, the request goes there at once.
+// inSession returns a handler that passes each request to handlerFor(current session). If there is no session, the request waits
+// up to openingWait for one, and then goes to noSession. While the node is waiting for other nodes, which can take long, the
+// request goes to noSession at once.
 func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {

@@ -70,7 +70,7 @@ func TestJoiningNodeRespondsToProbesAfterRestart(t *testing.T) {
 		if reason := errtext.TextWithDetails(n.whyNoSession()); !strings.Contains(reason, want) {
 			t.Errorf("the operator's message is %q, want %q in it", reason, want)
 		}
-		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
+		if err := n.Alive(ctx); err != nil { // must pass, since a restart would not bring the other nodes back
 			t.Errorf("Alive while waiting: got %v, want nil", err)
 		}
 

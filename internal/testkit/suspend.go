@@ -7,7 +7,7 @@ import (
 )
 
 // TimeAfterSuspend returns the given time as it would read after the machine was suspended for d: the wall time has advanced, but
-// the monotonic reading has not. With a negative d, it moves a stored time to before such a suspend.
+// the monotonic reading has not. With a negative d, the result looks as if it had been recorded before such a suspend.
 //
 // Package time cannot set the two readings separately, so this relies on the layout of time.Time, and checks the result.
 func TimeAfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {

@@ -45,7 +45,8 @@ func TestPoll(t *testing.T) {
 	})
 }
 
-// reserveAt relies only on the OS to detect a taken port, so a second reservation in this process behaves like one in another.
+// reserveAt relies only on the OS to detect a taken port, so a second reservation in this process can stand in for one made by
+// another process.
 func TestReservedPortCannotBeReservedTwice(t *testing.T) {
 	address := must(ReserveAddress("127.0.0.1"))
 	_, port, _ := net.SplitHostPort(address)

@@ -4,15 +4,16 @@ import (
 	"sync/atomic"
 )
 
-// ChangeCounter is a snapshot of one change counter. A node increments a counter when a record that maps to its slot changes.
+// ChangeCounter is a snapshot of one change counter. Each record maps to a slot, and a node increments the slot's counter when
+// the record changes.
 type ChangeCounter struct {
 	Slot  uint32
 	Value uint64
 }
 
-// ChangeStamp records the versions of the records that a response was built from. It is taken before the records are read, so a change
-// during the read immediately invalidates the response. The zero Stamp is never current. A Stamp is valid only in this process,
-// because the counters reset on restart.
+// ChangeStamp records the versions of the records that a response was built from. It is taken before the records are read, so a
+// change during the read immediately invalidates the response. The zero ChangeStamp is never current. A ChangeStamp is valid only
+// in this process, because the counters reset on restart.
 type ChangeStamp struct {
 	n      int              // total number of counters in the fields "inline" and "more"
 	inline [4]ChangeCounter // the first counters, stored without an allocation

@@ -7,10 +7,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Record is a record at one of its versions. The caller may modify it, except Strand.Endpoints.
+// Record is the view of a record at one of its versions. The caller may modify it, except Strand.Endpoints.
 //
-// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A
-// deactivated record still has its last content, and the caller decides whether to show it.
+// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A deactivated record
+// still has its last content, and the caller decides whether to show it.
 type Record struct {
 	ID     registry.ID
 	Kind   registry.RecordKind

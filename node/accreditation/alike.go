@@ -74,7 +74,7 @@ func plainName(name string) string {
 	return strings.Join(names.WithoutLegalForm(words), "")
 }
 
-// The shapes replacer maps Latin letters and digits that look alike to one spelling.
+// shapes maps Latin letters and digits that look alike to one spelling.
 var shapes = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
 
 // Cyrillic and Greek letters, and the Latin ones that they look like.

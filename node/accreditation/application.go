@@ -28,7 +28,7 @@ type Application struct {
 	updated    wire.Time          // when the registry accepted the organisation's newest operation
 	uses       []registry.Purpose // the uses that are currently accredited
 	accredited *registry.Record   // the last accredited record; nil if there is none, or if it could not be fetched
-	records    []*registry.Record // all versions of the record; the last one is in force
+	records    []*registry.Record // all versions of the record, with the current one last
 	unknown    error              // the error from fetching the last accredited record
 }
 
@@ -231,8 +231,9 @@ func (p *Application) Past() string {
 	return ""
 }
 
-// MayBeSold reports whether the organisation's name, LEI or jurisdiction has changed since its last accreditation, or may have.
-// Such an application must not be approved until the operator has stated whether the owner is the same.
+// MayBeSold reports whether the organisation's name, LEI or jurisdiction has changed since its last accreditation. It also
+// returns true if such a change cannot be ruled out. The application must then not be approved until the operator has stated
+// whether the owner is the same.
 func (p *Application) MayBeSold() bool {
 	switch {
 	case p.accredited != nil:

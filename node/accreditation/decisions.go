@@ -294,7 +294,7 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // d.Accreditation is unverified, so the current epoch may be lower than it says
+	} else if d.Epoch > 1 { // d.Accreditation is unverified, and may overstate the current epoch
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all

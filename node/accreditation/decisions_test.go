@@ -48,7 +48,7 @@ func TestSigningPromptShowsDetailsAndWarnings(t *testing.T) {
 	declined := applicationOf(t, "Shop", 0).NewDecision(Declined, 0, nil)
 	declined.Public = true
 
-	// Each key must appear in the prompt for its decision. Decide takes a verdict, an epoch (0 for unchanged) and warnings.
+	// Each key must appear in the prompt for its decision. NewDecision takes a verdict, an epoch (0 for unchanged) and warnings.
 	for want, d := range map[string]Decision{
 		// Text that looks like credentials in a URL must not be redacted.
 		"Sparkasse@": applicationOf(t, "Shop http://Sparkasse@", 0).NewDecision(Approved, 0, nil),

@@ -82,8 +82,8 @@ func TestClerkPageCachesOrganisationList(t *testing.T) {
 		expectNoText(t, browse(t, link, nil, 200, "To review (2)"), "Look-alike", "Sparkasse")
 		list.expectScans(t, "after views and decisions", 1)
 
-		// No scan starts while nobody views the page. The next page view waits for a new list, because this registry's scans are
-		// fast.
+		// No scan starts while nobody views the page. This registry's scans are fast, so the next page view waits for a new list
+		// instead of showing the old one.
 		c.apply("Tea Shop")
 		time.Sleep(70 * time.Second)
 		list.expectScans(t, "while idle", 1)
@@ -157,7 +157,7 @@ func TestPaginationSkipsNoRowAfterConcurrentDecision(t *testing.T) {
 		var ids []registry.ID
 		for i := range 52 {
 			ids = append(ids, c.apply(fmt.Sprintf("Firm %02d", i)))
-			time.Sleep(time.Second) // virtual time; the list is sorted by time
+			time.Sleep(time.Second) // the list is sorted by time, so advance the virtual clock
 		}
 		link, _ := c.startDesk(c.url, t.TempDir())
 		first := browse(t, link, nil, 200, "Firm 49")

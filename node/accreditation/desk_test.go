@@ -41,7 +41,7 @@ func TestClerkCanTurnApplicationIntoSignedDecision(t *testing.T) {
 		c.update(firm, using("Location"))
 		browse(t, page, form, 409, "has changed since you opened it")
 		page, form = open(firm, "approved", "")
-		c.apply("Firm 1", using("Location")) // an identical record signed in the same second would get the same ID
+		c.apply("Firm 1", using("Location")) // a different use, since an identical record would get the same ID
 		browse(t, link+"refresh", nil, 200, "To review (4)")
 		browse(t, page, form, 409, "Review each warning")
 

@@ -85,8 +85,8 @@ func NewDomainChecker(env DomainOptions) *DomainChecker { return &DomainChecker{
 // domainsAtOnce is the number of domains that Check queries concurrently.
 const domainsAtOnce = 32
 
-// Check checks the entries' domains in order, and queries each domain only once. It passes each result to the found callback, one
-// call at a time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
+// Check checks the entries' domains in order, and queries each domain only once. It passes each result to the callback "found",
+// one call at a time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
 func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, found func(*Entry, DomainCheck)) {
 	sharing := map[string][]*Entry{}
 	for _, e := range entries {

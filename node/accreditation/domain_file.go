@@ -47,7 +47,7 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 		value = strings.TrimPrefix(input.TrimSpaceAndQuotes(value), "mailto:")
 		isContact := strings.EqualFold(input.TrimSpaceAndQuotes(field), "contact")
 		if isContact && len(value) <= maxContact && utf8.ValidString(value) && names.CheckText(value) == nil {
-			f.contact = cmp.Or(f.contact, strings.Clone(value)) // a result must not keep the whole file in memory
+			f.contact = cmp.Or(f.contact, strings.Clone(value)) // cloned, so that the result does not keep the whole file in memory
 		} else if id, err := input.ParseID(line); err == nil {
 			f.listed[id] = true
 		} else {
@@ -57,7 +57,7 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 	return f, nil
 }
 
-// check returns the result for one organisation. The unread argument is the error from reading the file, or nil.
+// check returns the result for one organisation. The argument "unread" is the error from reading the file, or nil.
 func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck {
 	c := DomainCheck{Result: DomainNotConfirmed, Detail: url + " does not confirm it: "}
 	switch {

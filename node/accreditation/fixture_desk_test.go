@@ -52,7 +52,7 @@ func (c *country) startDesk(address, dir string) (link string, stop func()) {
 }
 
 // browse gets a page, or posts form if it is not nil, and returns the body. The response must have the given status, and contain
-// the text in want. The header arguments are alternating names and values.
+// "want". The header arguments are alternating names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))

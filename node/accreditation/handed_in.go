@@ -161,7 +161,7 @@ func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 			return nil
 		}
 
-		if !timeutil.Sleep(ctx, min(left, time.Minute)) { // timers stop while the machine is suspended
+		if !timeutil.Sleep(ctx, min(left, time.Minute)) { // short sleeps, because timers stop while the machine is suspended
 			return errors.New("interrupted before the agreed time: nothing was sent")
 		}
 	}

@@ -46,8 +46,8 @@ const sentAtOnce = 8
 
 // Send submits the statuses of a signed file, and is safe to repeat. The client must use linearizable reads.
 //
-// For a handed-in update, Send first waits until the agreed time, and announces the wait through the say callback. For each
-// status that fails, it passes the iat and the error to the explain callback, which can add advice.
+// For a handed-in update, Send first waits until the agreed time, and announces the wait through the callback "say". For each
+// status that fails, it passes the iat and the error to the callback "explain", which can add advice.
 func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
@@ -121,8 +121,8 @@ func (f *DecisionFile) send(ctx context.Context, c *client.Client, i int, status
 	return Accredited, err
 }
 
-// check returns an error if the organisation has changed since the operator reviewed it. The done result is true if the status is
-// already in force. head is the operation that the status refers to.
+// check returns an error if the organisation has changed since the operator reviewed it. The result "done" is true if the status
+// has already taken effect. head is the operation that the status refers to.
 //
 // The registry's own check is weaker. It accepts a status for an earlier operation with the same identity. It also accepts a
 // status that lifts a suspension which the operator never saw.

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// losingResponses returns a client whose writes reach the registry, but get no response. It passes each write request to the seen
-// callback.
+// losingResponses returns a client whose writes reach the registry, but get no response. It passes each write request to the
+// callback "seen".
 func (c *country) losingResponses(seen func(*http.Request)) *client.Client {
 	proxy := c.newProxy()
 	server := memnet.Serve(c.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

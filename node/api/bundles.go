@@ -139,7 +139,7 @@ func (s proofHandlers) renderBundles(
 	err := s.state.Log().ForEachBundle(ctx, ids, policyFrom, lookup.EntriesPerRenderStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof failed or is too long (EntriesPerRenderStep); the client must request it separately
+		case b == nil: // the proof failed or exceeds one render step; the client must request it separately
 			line = []byte("{}")
 			read += lookup.EntriesPerRenderStep
 		case b.Record == nil: // the policy

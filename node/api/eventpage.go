@@ -16,7 +16,7 @@ import (
 )
 
 // This file renders the entries of the registry's log as events. It renders them a page at a time, and caches the pages for the
-// streams in events.go. An eventQuery, always named want, describes the page that a stream needs next.
+// streams in events.go. An eventQuery, always named "want", describes the page that a stream needs next.
 //
 // Some entries are seals. A seal changes no record: it commits the root hash of all records to the log. Seals are skipped unless
 // the client requests them.
@@ -39,9 +39,9 @@ type eventPages struct {
 	pages map[eventKey]*eventPage
 }
 
-// renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. Its erasure
-// field rises when a record is erased, which may remove content from the record's events. Its timelineNumber rises with a restore
-// from a backup, and is part of each event's cursor.
+// renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. The field
+// "erasure" rises when a record is erased, which may remove content from the record's events. The field timelineNumber, which is
+// part of each event's cursor, rises with a restore from a backup.
 type renderVersion struct{ erasure, timelineNumber uint64 }
 
 func (a renderVersion) before(b renderVersion) bool {
@@ -236,7 +236,7 @@ func appendEventObject(dst []byte, e *state.LogEntry) ([]byte, error) {
 		return dst, err
 	}
 	dst = lookup.AppendStringMember(dst, "op", msg.Name())
-	if msg.Header().Typ == registry.TypOperation { // an operation is an SD-JWT, which ends in ~
+	if msg.Header().Typ == registry.TypOperation { // an operation is an SD-JWT, which ends in "~"
 		return lookup.AppendStringMember(dst, "operation", string(e.Object)+"~"), nil
 	}
 	return lookup.AppendStringMember(dst, "statement", string(e.Object)), nil

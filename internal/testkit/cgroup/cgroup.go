@@ -30,7 +30,7 @@ func New(limit int64) (*Group, error) {
 		return nil, fmt.Errorf("a memory limit needs Linux: %w", err)
 	}
 
-	parent := mount // in cgroup v2, a group that has processes cannot limit its children
+	parent := mount // not our own group: in cgroup v2, a group with processes cannot limit its children
 	limitFile := "memory.max"
 	swapFile := "memory.swap.max"
 	if found := memoryV1.FindSubmatch(own); found != nil {

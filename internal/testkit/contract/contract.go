@@ -33,7 +33,7 @@ type OpenAPISpec struct {
 	seen     map[string]bool // responses passed to Check, keyed by operation and status
 }
 
-// Read reads an OpenAPI file. The template function maps a request's path to the matching path template in the file.
+// Read reads an OpenAPI file. The function "template" maps a request's path to the matching path template in the file.
 func Read(t testing.TB, path string, template func(path string) string) *OpenAPISpec {
 	c := &OpenAPISpec{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)

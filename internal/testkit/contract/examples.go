@@ -13,8 +13,8 @@ type Body struct {
 	Examples  map[string]any // example values, by name
 }
 
-// RequestAndResponseBodies returns the request and response bodies of the operations that the include function accepts. That function receives the
-// OpenAPI operation object.
+// RequestAndResponseBodies returns the request and response bodies of the operations for which "include" returns true. That
+// function receives the OpenAPI operation object.
 func (c *OpenAPISpec) RequestAndResponseBodies(include func(operation map[string]any) bool) []Body {
 	bodies := map[string]Body{}
 	paths, _ := c.ResolveJSONPointer("#/paths")

@@ -69,8 +69,8 @@ func (p *Proxy) SetRule(rule Rule) {
 	p.hit = false
 }
 
-// ClearRule removes the rule. It returns the requests that matched since the call to Set, as "METHOD path", and whether the fault was
-// injected.
+// ClearRule removes the rule. It returns the requests that matched since the call to SetRule, as "METHOD path", and whether the
+// fault was injected.
 func (p *Proxy) ClearRule() (seen []string, hit bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

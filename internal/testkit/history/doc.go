@@ -9,8 +9,8 @@
 //     or never.
 //   - fresh.go checks all reads. No read may be staler than its own Dcann-Staleness header states. No read may miss a write that
 //     its min_index covers, so that clients always see their own writes.
-//   - Ledger compares the log positions in the responses for all passports. An operation has one position, and a position has one
-//     operation.
+//   - LogPositionChecker compares the log positions in the responses for all passports. An operation has one position, and a
+//     position has one operation.
 //
 // The package does no I/O of its own. Its tests include histories that must fail, and histories that must pass.
 package history

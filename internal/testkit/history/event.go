@@ -12,7 +12,7 @@ import (
 // RequestKind is the kind of request that a client made.
 type RequestKind uint8
 
-// The actions.
+// The kinds of request.
 const (
 	Submit RequestKind = iota // submit an operation
 	Read                      // read the record
@@ -109,8 +109,8 @@ type ViolationKind string
 // The kinds of violation.
 const (
 	NotLinearizable  ViolationKind = "not linearizable"   // the writes contradict each other
-	StaleRead        ViolationKind = "stale linearizable" // the history is linearizable without the reads
-	FalseRefusal     ViolationKind = "false refusal"      // the history is linearizable without the rejections
+	StaleRead        ViolationKind = "stale linearizable" // linearizable only if the reads are removed
+	FalseRefusal     ViolationKind = "false refusal"      // linearizable only if the rejections are removed
 	OwnWriteGone     ViolationKind = "own write vanished" // a read misses a write that min_index covers
 	StalerThanStated ViolationKind = "staler than stated" // a read misses a write older than its Dcann-Staleness
 	TooStale         ViolationKind = "bounded over 5 s"   // a bounded read is too stale, or a read omits its staleness

@@ -17,7 +17,7 @@ type chain string
 
 func (c chain) head() byte { return c[len(c)-1] }
 
-// One event in the model's terms: the type "in" is the request, and the type "out" is the response.
+// The types "in" and "out" are an event's request and response, in the form that the model uses.
 type (
 	in struct {
 		action   RequestKind

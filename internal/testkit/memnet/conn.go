@@ -125,7 +125,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		if fits == 0 { // after a partial write, loop again before waiting: a closed reader sends no wakeup
+		if fits == 0 { // after a partial write, first check again for a closed reader, which would never end the wait
 			p.changed.Wait()
 		}
 	}

@@ -51,7 +51,7 @@ func DcannBinaryPath(t testing.TB, tags ...string) string {
 	return filepath.Join(b.dir, "dcann")
 }
 
-// RemoveBinaries removes the files that Binary has built. No test may be running.
+// RemoveBinaries removes the files that DcannBinaryPath has built. No test may be running.
 func RemoveBinaries() {
 	for _, entry := range binaries.Range {
 		os.RemoveAll(entry.(*binary).dir)

@@ -11,8 +11,8 @@ import (
 // startInGroup starts cmd in a new process group, and returns a function that kills the group.
 //
 // The group leader is a shell that reads from a pipe that only this process holds. When this process exits for any reason, the
-// pipe closes, and the shell kills the group. Linux's parent-death signal would miss grandchildren, and servers that change their
-// user. While the shell lives, the group's ID cannot be reused.
+// pipe closes, and the shell kills the group. While the shell lives, the group's ID cannot be reused. Linux's parent-death signal
+// is not used, because it would miss grandchildren, and servers that change their user.
 func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	leader := exec.Command("/bin/sh", "-c", "trap '' HUP INT QUIT TERM USR1 WINCH; echo; read _; kill -s KILL 0")
 	leader.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ServeHTTP serves the view's checkpoint, tiles and bundles, as a node does.
+// ServeHTTP serves the snapshot's checkpoint, tiles and bundles, as a node does.
 func (v Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	typ := wire.TypeJSON
 	var body []byte
@@ -99,7 +99,7 @@ func NewNodeAt(address string) *Node {
 	return n
 }
 
-// SetHandler makes h serve all further requests. h is usually a View.
+// SetHandler makes h serve all further requests. h is usually a Snapshot.
 func (n *Node) SetHandler(h http.Handler) { n.shown.Store(&h) }
 
 func (n *Node) SetHandlerFunc(f http.HandlerFunc) { n.SetHandler(f) }

@@ -6,7 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Create adds a passport or an organisation to the built-in records r.Alice and r.Vault. It overwrites record.Rotation.
+// Create adds a passport or an organisation to the registry, beside the built-in r.Alice and r.Vault. It overwrites
+// record.Rotation.
 func (r *Registry) Create(record *registry.Record) registry.ID {
 	record.Rotation = []jws.Multikey{r.key.Public().Multikey()}
 	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: record})
@@ -17,8 +18,8 @@ func (r *Registry) Create(record *registry.Record) registry.ID {
 	return id
 }
 
-// AddCustomer adds a passport with one public strand, which the organisation provider.Vault has accepted. The provider registry
-// may be r itself.
+// AddCustomer adds a passport with one public strand. The built-in provider of the given registry, provider.Vault, accepts the
+// strand. That registry may be r itself.
 func (r *Registry) AddCustomer(provider *Registry) registry.ID {
 	strand := Must(registry.NewDisclosure(provider.Strand.Strand))
 	record := r.passport()

@@ -93,7 +93,8 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
-// RestoreFromBackup simulates restoring r from a backup. It returns a fork of that backup on the next timeline, with a new log origin.
+// RestoreFromBackup simulates restoring r from a backup. It returns a fork of that backup on the next timeline, with a new log
+// origin.
 func (r *Registry) RestoreFromBackup(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.TimelineNumber = r.TimelineNumber + 1
@@ -149,7 +150,7 @@ func (r *Registry) AppendLeaf(t merkle.Type, k merkle.Key, seq uint64, signed st
 	return salt
 }
 
-// enter is like Append, but also stores the signed object so that bundles include it.
+// enter is like AppendLeaf, but also stores the signed object so that bundles include it.
 func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string) {
 	salt := r.AppendLeaf(t, k, seq, signed)
 	s := r.subjects[k]

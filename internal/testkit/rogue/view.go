@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Snapshot is a snapshot of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign appends to
+// Snapshot is the state of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign appends to
 // v.Note.
 type Snapshot struct {
 	proof.Checkpoint
@@ -32,7 +32,7 @@ type Snapshot struct {
 	subjects merkle.Map
 }
 
-// Seal appends a seal to the log, signs the checkpoint, and returns the resulting view.
+// Seal appends a seal to the log, signs the checkpoint, and returns the resulting Snapshot.
 func (r *Registry) Seal() Snapshot {
 	v := Snapshot{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
 	v.subjects = Must(merkle.BuildMap(0, &rows{Snapshot: &v}, nil))
@@ -81,7 +81,7 @@ func (v Snapshot) Tile(t merkle.Tile) ([]byte, error) {
 
 // WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at the given size.
 func (v Snapshot) WitnessRequest(old int64) wire.AddCheckpoint {
-	p, _ := v.Prefix(old, v) // fails if old is 0 or exceeds the log's size; no proof exists then
+	p, _ := v.Prefix(old, v) // fails if "old" is 0 or exceeds the log's size; no proof exists then
 	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 

@@ -95,7 +95,7 @@ func (s *Site) StartConnector() Connector {
 		issuer, callback, ReplaceIPWithLocalhost(application))
 	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
 	s.Accredit(company)
-	s.Run("wallet init --wallet dora --sheet dora.txt") // waits until this write is published, and so the accreditation too
+	s.Run("wallet init --wallet dora --sheet dora.txt") // waits for a checkpoint, which also publishes the accreditation
 	webhook := s.StartFailingWebhookReceiver(application)
 	s.StartServer("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
 	s.AwaitText(issuer+"/readyz", "")

@@ -36,7 +36,7 @@ func (s *Site) StartGateOnRunningRegistry(flags ...string) (g Gate) {
 	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", ReplaceIPWithLocalhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
 	g.Shop = s.RegisterCompany()
-	s.Run("wallet init --sheet sheet.txt") // waits until this write is published, and so the accreditations too
+	s.Run("wallet init --sheet sheet.txt") // waits for a checkpoint, which also publishes the accreditations
 
 	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --http %s --min-free 1MiB", g.Vault, address)
 	for _, flag := range flags {

@@ -51,7 +51,7 @@ func (s *Site) StartDevNode() (node *Process, address string) {
 	s.Env = append(s.Env, "DCANN_REGISTRY="+node.StartAndAwaitReady())
 	s.Accreditation = "registry/accreditation.pem"
 
-	s.WriteFile("trust.txt", s.Run("trust --retry %v", Timeout)) // a node is ready before its first checkpoint
+	s.WriteFile("trust.txt", s.Run("trust --retry %v", Timeout)) // retries until the first checkpoint exists
 	s.Env = append(s.Env, "DCANN_TRUST="+s.Path("trust.txt"))
 	return node, address
 }

@@ -23,7 +23,7 @@ type Process struct {
 	site *Site
 }
 
-// NewServer returns a Process without starting it. Unlike Start, it may be called by several goroutines at once.
+// NewServer returns a Process without starting it. Unlike StartServer, it may be called by several goroutines at once.
 func (s *Site) NewServer(name, format string, args ...any) *Process {
 	return &Process{Name: name, Args: strings.Fields(fmt.Sprintf(format, args...)), site: s}
 }

@@ -35,7 +35,7 @@ type Site struct {
 	CommandTimeout time.Duration // a command is killed after this time
 	Accreditation  string        // the accreditation key file that Accredit uses
 
-	Running    map[string]*Process // by the names given to Start
+	Running    map[string]*Process // by the names given to StartServer
 	Addresses  []string            // all addresses that the site has reserved
 	Registries map[string]string   // the URL of each country's first node
 
@@ -97,8 +97,8 @@ func (s *Site) WithCommandPrefix(prefix ...string) *Site {
 	return other
 }
 
-// WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a memory limit. The limit is in bytes.
-// It needs root on Linux.
+// WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a memory limit, given in bytes.
+// WithMemoryLimit needs root on Linux.
 func (s *Site) WithMemoryLimit(memory int64) (*Site, error) {
 	group, err := cgroup.New(memory)
 	if err != nil {

@@ -30,15 +30,15 @@ func (r *row) unapproved() *note {
 			if slices.ContainsFunc(n.Uses, accredited) {
 				return &n
 			}
-		case accreditation.IsApplicant(n.Accreditation) || n.matchesIdentityOf(&r.Entry): // otherwise the change was reverted
+		case accreditation.IsApplicant(n.Accreditation) || n.matchesIdentityOf(&r.Entry): // skips a change that was reverted
 			return &n
 		}
 	}
 	return nil
 }
 
-// overruled returns the clerks' last decision if a submitted file has put an earlier decision in force instead. That can be a
-// decline, or an approval that gives a different answer to whether the owner has changed.
+// overruled returns the clerks' last decision if a submitted file has applied an earlier decision instead. The earlier decision
+// can be a decline, or an approval that disagrees on whether the owner has changed.
 func (r *row) overruled() *note {
 	if len(r.Notes) == 0 {
 		return nil
@@ -69,8 +69,8 @@ func (r *row) isDeclined() bool {
 }
 
 // setNotes attaches notes to the row. If the registry shows a decline that contradicts the clerks' last decision, setNotes puts
-// the application back into the queue. It stays there until the clerks have declined it too, and no downloaded file has a
-// different decision on it.
+// the application back into the queue. The application leaves the queue when two conditions hold: the clerks have declined it
+// too, and no downloaded file has a different decision on it.
 func (r *row) setNotes(all []note) {
 	r.Notes = all
 	if r.Waits != "" || !r.isDeclined() || len(all) == 0 {

@@ -70,7 +70,7 @@ func (v view) Mail() string {
 		escape("Your application for accreditation: "+v.Name))
 }
 
-// read fetches an organisation's current application, and runs its checks. The typed argument is the organisation's ID, not yet
+// read fetches an organisation's current application, and runs its checks. The argument "typed" is the organisation's ID, not yet
 // parsed.
 func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
 	id, err := input.ParseID(typed)

@@ -15,7 +15,7 @@ import (
 const (
 	listLife    = time.Minute     // the minimum time for which a list is cached
 	lifePerScan = 10              // a list is also cached for at least this many times its scan's duration
-	quickScan   = 2 * time.Second // if scans are faster than this, a request waits for an expired list's refresh
+	quickScan   = 2 * time.Second // a request waits for an expired list's refresh only if scans take less than this
 )
 
 // listCache caches the registry's list of organisations. Only requests start scans, so an idle page costs the registry nothing.

@@ -55,8 +55,8 @@ func (d *domainChecks) keep(e *accreditation.Entry, c accreditation.DomainCheck)
 	d.results[claim{e.ID, e.Domain}] = checked{c, d.now()}
 }
 
-// check returns the result of an entry's domain check. It queries the domain if no recent result is cached, or if the again
-// argument is true.
+// check returns the result of an entry's domain check. It queries the domain if no recent result is cached, or if "again" is
+// true.
 func (d *domainChecks) check(ctx context.Context, e *accreditation.Entry, again bool) accreditation.DomainCheck {
 	c, recent := d.result(e)
 	if recent && !again || e.Domain == "" {

@@ -127,7 +127,7 @@ func (d *Server) currentRows(ctx context.Context) (*listing, []*row, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, rereadWait)
 	defer cancel()
-	entries, _ := accreditation.FetchEntries(ctx, d.client, sent) // best effort: the page shows the list's age
+	entries, _ := accreditation.FetchEntries(ctx, d.client, sent) // best effort: the page says how old its list is
 	for _, e := range entries {
 		l = d.cache.update(e)
 	}
@@ -240,7 +240,8 @@ func (d *Server) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 // reportedFor is how long the decision file still includes a decision that needs no signature.
 const reportedFor = 7 * 24 * time.Hour
 
-// decisions serves the decision file for "dcann sign". A decision that needs a signature stays in the file until it is in force.
+// decisions serves the decision file for "dcann sign". A decision that needs a signature stays in the file until the registry has
+// applied it.
 func (d *Server) decisions(w http.ResponseWriter, r *http.Request) error {
 	l, err := d.cache.fresh(r.Context())
 	if err != nil {

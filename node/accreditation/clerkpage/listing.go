@@ -17,10 +17,10 @@ type listing struct {
 	took  time.Duration // how long its scan took
 
 	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan found them
-	newer  map[registry.ID]*accreditation.Entry // those that a clerk opened since the scan began, if they differ from the scan's version
+	newer  map[registry.ID]*accreditation.Entry // those opened by a clerk since the scan began, if the scan saw another version
 	index  accreditation.LookAlikeIndex
 
-	// The open field holds the entries that may need attention, oldest first, so that a page view need not visit the settled
+	// The field "open" holds the entries that may need attention, oldest first, so that a page view need not visit the settled
 	// organisations.
 	open []*accreditation.Entry
 }

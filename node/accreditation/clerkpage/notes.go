@@ -103,7 +103,7 @@ func (s notes) each(f func(registry.ID, []note)) error {
 
 var errNewerNote = errors.New("another decision on this application was saved at the same time")
 
-// add stores a note, and returns when it is on disk. The known argument is the number of notes that the caller has seen for the
+// add stores a note, and returns when it is on disk. The argument "known" is the number of notes that the caller has seen for the
 // organisation. If the database has a different number, add returns errNewerNote.
 func (s notes) add(id registry.ID, n note, known int) error {
 	return s.db.Update(func(tx *bolt.Tx) error {
@@ -126,7 +126,7 @@ func (s notes) markSaved(rows []*row, at time.Time) error {
 			if err != nil {
 				return err
 			}
-			all[len(all)-len(r.Notes)].Saved = at // the clerk may have added a note since the row was read
+			all[len(all)-len(r.Notes)].Saved = at // not all[0]: a clerk may have added a note since the row was read
 			if err := putNotes(tx, r.ID, all); err != nil {
 				return err
 			}
