@@ -17,7 +17,6 @@ func skipLeaderConfirmation(c *cluster.Config) {
 
 type selfConfirmed struct{ peerrpc.Network }
 
-// Connect implements peerrpc.Network.
 func (n selfConfirmed) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	if err != nil {
@@ -31,7 +30,6 @@ type selfConfirmedLinks struct {
 	own peerrpc.Handler
 }
 
-// Call implements peerrpc.Links.
 func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if method == peerrpc.MethodConfirmLeadership {
 		return l.own(ctx, name, method, request)

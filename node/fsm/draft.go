@@ -11,10 +11,10 @@ import (
 
 // RestoreDraft is the state database of a restore in progress. Unlike a running node's state, it can be rolled back to a savepoint.
 type RestoreDraft struct {
-	*state.Store // replaced by Rewind
+	*state.Store // replaced by RollBackToSavepoint
 
-	// SharedPrefix is the history that this state shares with the original registry. The caller sets it on applying entries that
-	// differ from the original's. It is nil if nothing differs.
+	// SharedPrefix is the history that this state shares with the original registry. The caller sets it when it applies entries
+	// that differ from the original registry's. It is nil if nothing differs.
 	SharedPrefix *HistoryPrefix
 
 	dir     string
@@ -40,8 +40,8 @@ func (d *RestoreDraft) savepointState() string {
 	return d.options.FS.PathJoin(d.savepointDir(), "state")
 }
 
-// SetSavepoint takes a snapshot of the state for Rewind. It returns an empty scratch file, which the caller must close.
-// ReleaseSavepoint and Close remove both the snapshot and the file.
+// SetSavepoint takes a snapshot of the state for RollBackToSavepoint. It returns an empty scratch file, which the caller must
+// close. ReleaseSavepoint and Close remove both the snapshot and the file.
 func (d *RestoreDraft) SetSavepoint() (vfs.File, error) {
 	fs := d.options.FS
 	if err := fs.MkdirAll(d.savepointDir(), 0o700); err != nil {

@@ -52,8 +52,8 @@ func (m *Machine) Snapshots() *Snapshots { return m.snaps }
 // AppliedIndex returns the index of the last entry whose effects are visible in the state.
 func (m *Machine) AppliedIndex() uint64 { return m.applied.load() }
 
-// WaitUntilApplied returns nil once the entry at index is visible in the state, ctx.Err() once ctx is done, and ErrClosed once the quit
-// channel is closed.
+// WaitUntilApplied returns nil once the entry at index is visible in the state. It returns ctx.Err() if ctx is done first, and
+// ErrClosed if the quit channel is closed first.
 func (m *Machine) WaitUntilApplied(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	return m.applied.wait(ctx, quit, index)
 }
@@ -85,9 +85,9 @@ func (m *Machine) Flush() error {
 	return nil
 }
 
-// ApplyBatch implements raft.BatchingFSM. It applies the entries as one batch of the store. The response for each entry
-// is a []state.Result, or an error once this node's store has failed. The error does not mean that the entry was
-// rejected: Raft has committed the entry, and the healthy nodes apply it.
+// ApplyBatch implements raft.BatchingFSM. It applies the entries to the state store in one batch. The response for each entry is
+// a []state.Result, or an error once this node's store has failed. The error does not mean that the entry was rejected: Raft has
+// committed the entry, and the healthy nodes apply it.
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	results, err := m.apply(logs)
@@ -160,8 +160,8 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// ErrStateReplaced is the error of a Cluster that has stopped because a snapshot was installed. The caller closes the Cluster
-// and its Store, and reopens both at once.
+// ErrStateReplaced is the error of a Cluster that has stopped because a snapshot was installed. The caller closes the Cluster and
+// its Store, and immediately reopens both.
 var ErrStateReplaced = errors.New("this node's state was replaced by another node's state")
 
 // unwrap returns the reader that Snapshots.Open returned. Raft wraps it to count the bytes read.

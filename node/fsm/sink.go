@@ -21,7 +21,7 @@ type sink struct {
 	configurationIndex uint64 // Raft index of the configuration
 
 	receiver *archive.Receiver // nil until something is written
-	name     string            // the directory that receiver unpacks to
+	name     string            // the directory into which the archive is unpacked
 	partial  *trackedSnapshot  // the receiver's temporary directory
 	size     int64             // bytes received
 	closed   bool

@@ -46,9 +46,9 @@ type StateSnapshot struct {
 // Close removes the snapshot from the disk.
 func (s *StateSnapshot) Close() error { return s.cleanup() }
 
-// OpenStateSnapshot takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it costs
-// only a flush. The optional check callback is called with the snapshot. If the callback fails, OpenStateSnapshot removes the
-// snapshot and returns the error.
+// OpenStateSnapshot takes a snapshot of st, and fills in the rest of the header h from that snapshot. The snapshot consists of
+// hard links, so it costs only a flush. The optional check callback is called with the snapshot. If the callback fails,
+// OpenStateSnapshot removes the snapshot and returns the error.
 func OpenStateSnapshot(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*StateSnapshot, error) {
 	return OpenStateSnapshotContext(context.Background(), st, d, h, func(_ context.Context, snapshot *state.Store) error {
 		if check == nil {
@@ -86,7 +86,8 @@ func OpenStateSnapshotContext(
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 
-	// The snapshot's reader may hang, so remove the files on expiry without waiting. The reader then fails to open the next file.
+	// On expiry, remove the files without waiting for the snapshot's reader, which may hang. The reader then fails to open the
+	// next file.
 	stop := context.AfterFunc(expiry, func() { _ = d.removeSnapshot(snapshot) })
 	reader := source.Reader()
 	cleanup := func() error {

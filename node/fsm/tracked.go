@@ -138,7 +138,8 @@ func (d *Dir) selectSnapshots(matches func(*trackedSnapshot) bool) (selected []*
 	return selected
 }
 
-// inspect opens a snapshot as a database, and passes it to the read callback. The callback's context ends with ctx or expiry.
+// inspect opens a snapshot as a database, and passes it to the read callback. The callback's context ends when either of the two
+// given contexts does.
 func (d *Dir) inspect(ctx, expiry context.Context, snapshot *trackedSnapshot, read func(context.Context, *state.Store) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -42,13 +42,13 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That
 // detects a registry whose disks were all rolled back, before it signs a fork.
 //
-// If the trust file has two quorums, the first is always required: if either were enough, two signers could each satisfy a
+// If the trust file has two quorums, the first is always required. If either were enough, two signers could each satisfy a
 // different one. The first quorum's witnesses may have been rolled back together with the registry, so the call also waits for
 // the second quorum as long as responsive witnesses can complete it. Any witness can object.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
-// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are added to
-// Objections, which the caller must check before it signs.
+// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are recorded
+// as objections. The caller must check ws.Objections before it signs.
 func (ws *Witnesses) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationRequest) error {
 	type answer struct {
 		name string
@@ -84,8 +84,8 @@ func (ws *Witnesses) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationR
 		}
 	}
 
-	// ws.ahead is a checkpoint that a witness presented, in this call or an earlier one, and that was not found in the log. Look
-	// for it again: another leader may have signed it, and this node may have received those entries since.
+	// ws.ahead holds a checkpoint that a witness presented, in this call or an earlier one, and that the log lacked then. Look
+	// for it in the log again: another leader may have signed it, and this node may have received the entries since.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
 		lacks, err := q.lacks(*c)
 		if err != nil {
@@ -237,8 +237,8 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q LogConfirma
 	case reported:
 		return nil
 	case errors.Is(err, registry.Unverifiable):
-		// The old size of 0 was accepted, so the witness has cosigned nothing. It rejected the request for another reason: an
-		// auditor rejects a checkpoint whose timestamp is old.
+		// The witness did not dispute the old size of 0, so it has cosigned nothing. It rejected the request for another reason:
+		// an auditor, for example, rejects a checkpoint with an old timestamp.
 		return nil
 	case errors.Is(err, registry.Forbidden) && q.Published == "": // the witness does not know the new log yet
 		return nil
@@ -271,7 +271,7 @@ func (ws *Witnesses) Objections() []Objection {
 }
 
 // ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores
-// a witness while its objection is overruled. Once the objection has ended, a new one stops signing again. The first argument is
+// a witness while its objection is overruled. Once the objection has ended, a new one blocks signing again. The first argument is
 // the node's objection store. Any error comes from Objections.Add.
 func (ws *Witnesses) ExpireOverruledObjections(kept *Objections, origin string) error {
 	ws.mu.Lock()
@@ -280,7 +280,7 @@ func (ws *Witnesses) ExpireOverruledObjections(kept *Objections, origin string) 
 	var ended []Objection
 	for _, o := range kept.ForOrigin(origin) {
 		if o.Overruled && ws.cosigned[o.Key] == origin {
-			ws.objections = slices.DeleteFunc(ws.objections, o.same) // otherwise it would count as a new objection
+			ws.objections = slices.DeleteFunc(ws.objections, o.same) // if kept, it would count as a new objection
 			o.Ended = true
 			ended = append(ended, o)
 		}

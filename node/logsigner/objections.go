@@ -35,8 +35,8 @@ type Objection struct {
 	Proved bool `json:"proved,omitzero"`
 	// Overruled is true if the operator has declared the witness wrong. It is never set together with Proved.
 	Overruled bool `json:"overruled,omitzero"`
-	// Ended is true if the witness has cosigned the log since the objection was overruled. Its next objection stops signing
-	// again.
+	// Ended is true if the witness has cosigned the log since the objection was overruled. The witness's next objection blocks
+	// signing again.
 	Ended bool `json:"ended,omitzero"`
 	// Generation is the number of this witness's earlier objections that were overruled and have ended.
 	Generation uint64 `json:"earlier,omitzero"`

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: one of its own witnesses (the
-// first), and one of the root zone's witnesses (the second; see proof.Trust.WithWitnessesOf). Some clients require the first and
+// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums. The first consists of its own
+// witnesses, and the second of the root zone's witnesses (see proof.Trust.WithWitnessesOf). Some clients require the first and
 // others the second, but a checkpoint is published only once.
 
 // reportedAttempts is the number of failed requests after which a witness is considered down. A single failure may be just a
@@ -22,7 +22,7 @@ type CosigningRound struct {
 	trust      *proof.Trust
 	began      time.Time
 	awaited    map[string]bool          // witnesses that were fast last time, and have not responded yet
-	working    map[string]time.Duration // each witness's timeout for the second quorum, from the round's start; 0 if it is down
+	working    map[string]time.Duration // how long the second quorum waits for each witness, from the round's start; 0 if it is down
 	answers    chan cosignature
 }
 

@@ -60,14 +60,14 @@ func CheckOriginHost(host string) error {
 // Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a higher
 // timeline number. Sign refuses c if
 //
-//   - log does not contain c;
+//   - the given log does not contain c;
 //   - c has a lower timeline number than the last signed checkpoint;
 //   - c is in the same timeline as the last signed checkpoint, but does not extend it.
 func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) {
 	return s.SignWithConfigIndex(c, log, 0)
 }
 
-// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, where SignedCheckpointInfo reads it. configIndex is the
+// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, for LastSignedCheckpoint. configIndex is the
 // Raft index of the cluster's current configuration, or 0 if it is unknown.
 func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)

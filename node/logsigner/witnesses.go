@@ -18,10 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file collects cosignatures for the checkpoints of the registry's log. A witness cosigns a checkpoint if a consistency
-// proof shows that it extends the last checkpoint that the witness has cosigned, whose size is the request's "old size". An
-// auditor is a witness that also checks the log's entries. The trust file lists both, and defines the quorum. If a rejection
-// shows that a witness has seen another history, it is recorded as an objection.
+// This file collects cosignatures for the checkpoints of the registry's log. A witness cosigns a new checkpoint if a consistency
+// proof shows that it extends the witness's last cosigned checkpoint. A request gives the size of that last checkpoint as its
+// "old size". An auditor is a witness that also checks the log's entries. The trust file lists both, and defines the quorum. A
+// rejection which shows that a witness has seen another history is recorded as an objection.
 
 // QuorumTimeout is how long a checkpoint waits for a quorum of cosignatures.
 const QuorumTimeout = 30 * time.Second
@@ -54,7 +54,7 @@ type Witnesses struct {
 	work      sync.WaitGroup
 	endRound  func() // stops the retries for the previous checkpoint
 
-	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint from a witness that could not be found in the log
+	ahead atomic.Pointer[proof.Checkpoint] // a witness's signed checkpoint that this log lacks
 
 	mu         sync.Mutex
 	objections []Objection
@@ -165,7 +165,7 @@ type cosignature struct {
 
 // RequestCosignatures sends a signed checkpoint to all witnesses, and returns the CosigningRound that collects their responses.
 // Failed requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a
-// slow witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumWait.
+// slow witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumTimeout.
 func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumTimeout)
@@ -289,14 +289,14 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
 		return false
 	}
-	// An auditor returns the same status for other reasons, such as clock skew. So the refusal is not an objection if the witness
-	// is known to be on this log's history.
+	// An auditor also rejects requests with this status for harmless reasons, such as clock skew. So the refusal is not an
+	// objection if the witness is known to follow this log's history.
 	if old == 0 || ws.states[w.Name].ours {
 		return false
 	}
 
-	// Ask the witness for its last checkpoint. The refusal is harmless only if that checkpoint has the old size, and this
-	// log does not have a different root hash at that size.
+	// Ask the witness for its last checkpoint. The refusal is harmless only if that checkpoint has the old size, and its root
+	// hash does not conflict with this log's.
 	last, ok := ws.fetchLatest(ctx, w, c.Origin)
 	if ctx.Err() != nil {
 		return false

@@ -59,9 +59,11 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	}
 }
 
-// Before a leader signs, ConfirmLogIsCurrent asks the witnesses what they have cosigned. A GET reads a witness's monitoring
-// endpoint, and a witness reports its size in a 409 response to a POST. The error "too few" means that the response did not count
-// towards the quorum. The published checkpoint has size 7. The variable "lost" is a fork of the log.
+// Before a leader signs, ConfirmLogIsCurrent asks the witnesses what they have cosigned. It reads a witness's monitoring endpoint
+// with a GET, and learns the witness's size from the 409 response to a POST.
+//
+// In the table, the error "too few" means that the response did not count towards the quorum. The published checkpoint has size
+// 7. The variable "lost" is a fork of the log.
 func TestConfirmLogIsCurrent(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -107,7 +109,7 @@ func TestClassificationOfWitnessRefusals(t *testing.T) {
 	next := r.Seal()
 
 	for name, c := range map[string]struct {
-		size, status  int    // the witness's size, and the HTTP status of its reply to a request from that size
+		size, status  int    // the witness's size, and its HTTP status for a request with that old size
 		page          string // the checkpoint at its monitoring endpoint
 		wantObjection bool
 	}{
@@ -147,8 +149,8 @@ func (logWithEmptyProofs) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Ha
 	return nil, nil
 }
 
-// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far", either of which is a quorum. If the callback
-// for "far" returns a response, that witness sends it instead of cosigning.
+// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far", either of which is a quorum. If the first
+// callback returns a response, the witness "far" sends it instead of cosigning.
 func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()

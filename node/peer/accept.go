@@ -14,8 +14,9 @@ import (
 
 // This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one byte
 // for the kind of connection: Raft, or calls (RPCs). This side replies with one byte, and hands the connection to the matching
-// layer, which is the net.Listener of Raft or of the HTTP server. A link is the TCP connection beneath TLS. The number of
-// unauthenticated links is limited, so a new link may evict an older one.
+// layer. A layer is the net.Listener of Raft or of the HTTP server.
+//
+// A link is the TCP connection beneath TLS. The number of unauthenticated links is limited, so a new link may evict an older one.
 
 // The acceptor's replies to the dialler's first byte.
 const (
@@ -171,7 +172,7 @@ func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
 	defer timeout.Stop()
 	for {
 		target, opened, err := m.assign(l, k)
-		if opened == nil { // assigned, or rejected permanently
+		if opened == nil { // no need to wait: the connection was assigned or permanently rejected
 			return target, err
 		}
 		select {

@@ -49,8 +49,8 @@ func (ca *testAuthority) issue(t *testing.T, name string) Config {
 	return ca.issueAt(t, name, ca.authority, time.Now(), name)
 }
 
-// issueAt writes the named node's certificate and key. The given CA issues the certificate to the given subject. The certificate
-// is valid for a day from the given time.
+// issueAt writes the named node's certificate and key. The other arguments are the issuing CA, the start of the certificate's
+// one-day validity, and the name in the certificate.
 func (ca *testAuthority) issueAt(t *testing.T, name string, by *Authority, at time.Time, subject string) Config {
 	t.Helper()
 	cert, key, err := by.Issue(subject, []string{"localhost", "127.0.0.1"}, at, 24*time.Hour)

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A node warns before its certificate expires. Afterwards, both the node and a peer that dials it report the expired certificate.
+// A node warns before its certificate expires. After the expiry, both the node and a peer that dials it report the expired
+// certificate.
 func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -32,7 +32,7 @@ func (c Config) CheckFiles() error {
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := pemfile.LoadKeyPair(c.Cert, c.Key)
 	if err != nil {
-		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", which gives the setting node-cert or node-key
+		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", so the prefix completes the setting's name
 	}
 
 	caPEM, err := pemfile.Read(c.CA)
@@ -121,14 +121,15 @@ func (id *identity) tlsConfig() *tls.Config {
 // loadFirstIdentity loads the certificate files at startup. It waits briefly if they are being renewed.
 func (m *Mesh) loadFirstIdentity() error {
 	load := func() error {
-		m.seen = pemfile.ChangeDetector{} // reset, because Reload reports rejected files only once
+		m.seen = pemfile.ChangeDetector{} // forget the rejected files, or Reload would not report their error again
 		_, err := m.Reload()
 		return err
 	}
 	return pemfile.RetryLoadDuringRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
 }
 
-// Reload reads the certificate, key and CA files. If any has changed, new connections use the new files, and changed is true.
+// Reload reads the certificate, key and CA files. If any has changed, new connections use the new files, and the first result is
+// true.
 //
 // Reload rejects files that Open would reject, and keeps the old ones. It returns that error once, and again only after another
 // change. While a file cannot be read, each call returns an error. If rejected files become valid later, for example because a

@@ -156,7 +156,7 @@ func (m *Mesh) Addr() string { return m.listener.Addr().String() }
 // its connections, both accepted and dialled.
 //
 // This method may be called again when Raft restarts. It then closes the previous layer, if that is still open. While no layer is
-// open, other nodes' connections wait for openWait, and are then rejected with a reason.
+// open, other nodes' connections wait up to openWait, and are then rejected with a reason.
 func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)} }
 
 // RPCListener returns a listener for the http.Server that serves other nodes' calls, which use HTTP/1.1. Each connection is a

@@ -11,12 +11,12 @@ import (
 // number is limited. A new connection always gets a slot: if none is free, the oldest connection of the largest group is evicted.
 // So idle connections cannot lock a member out, whether they come from one address or from many.
 //
-// Each connection belongs to three nested groups, which are compared in this order:
+// The connections are grouped at three nested levels, which are compared in this order:
 //
-//   - the connections from members' addresses, or all others. Since the larger of the two loses a connection, the members can
-//     always keep half of the slots;
-//   - the connections from the same address;
-//   - among these, the idle connections, or the ones that have started a TLS handshake.
+//   - by whether they come from a member's address. Eviction takes from the larger of these two groups, so the members can always
+//     keep half of the slots;
+//   - by address;
+//   - by whether they are idle, or have started a TLS handshake.
 //
 // Guarded by Mesh.mu.
 type pendingConns struct {
@@ -113,8 +113,8 @@ func (s *pendingConns) remove(l *link) {
 	}
 }
 
-// noteMember records that l connects to or from the named member. It frees the connection's slot, and remembers the
-// member's address.
+// noteMember records that the other end of l is the named member. It frees the connection's slot, and remembers the member's
+// address.
 func (m *Mesh) noteMember(l *link, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

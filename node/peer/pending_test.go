@@ -65,7 +65,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 
 				for range 10 {
 					time.Sleep(300 * time.Millisecond) // the flood reconnects meanwhile
-					synctest.Wait()                    // an instant burst could evict the member before it sends its first byte
+					synctest.Wait()                    // let the flood settle, or it could evict the member before the member's first byte
 					conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
 					if err != nil {
 						t.Fatal(err)
@@ -92,7 +92,7 @@ func (r remote) RemoteAddr() net.Addr { return r.addr }
 func TestPendingConnectionEvictionOrder(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, add, remaining string // addresses; "!" = handshake started; 10.0.0.1 is a member
+		name, add, remaining string // lists of addresses: "!" marks a started handshake, and 10.0.0.1 is a member
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},
 		{"the oldest", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5", "1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5"},

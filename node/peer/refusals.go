@@ -51,8 +51,8 @@ type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Its Raft connections are routine
-// only if it was just removed, because a node keeps starting elections until it learns of its removal.
+// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Refusing such a node's Raft
+// connections is routine only if the node was just removed: it keeps starting elections until it learns of its removal.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)
 	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"

@@ -24,7 +24,7 @@ func (m *Mesh) rememberPeerCert(l *link, conn *tls.Conn, usage x509.ExtKeyUsage)
 	l.peerCert = peerCert{chain, usage}
 }
 
-// closeUnverified closes each connection whose peer's certificate would now fail the handshake. A legitimate node then reconnects
+// closeUnverified closes a connection if the peer's certificate would now fail the handshake. A legitimate node then reconnects
 // with its current certificate.
 func (m *Mesh) closeUnverified(now time.Time) {
 	id := m.identity.Load()

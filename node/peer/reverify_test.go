@@ -12,7 +12,7 @@ import (
 )
 
 // Rotating the CA closes the connections that were made with a stolen key, which would otherwise keep working. The rotation
-// follows the guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting the first CA.
+// follows the operator's guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting the first CA.
 func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

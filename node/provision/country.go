@@ -16,7 +16,7 @@ import (
 // ProposalFile is the name of the file in a country's directory that holds the root zone's first proposal.
 const ProposalFile = "proposal.json"
 
-// Key files that exist only in a country's directory. That directory also holds the cluster's and the servers' keys.
+// These key files exist only in a country's directory, in addition to the cluster's and the servers' keys.
 const (
 	providerKey = "provider-key.pem"
 	backupKey   = "backup-key.txt"

@@ -22,7 +22,7 @@ var serverSettings string
 
 const (
 	settingsDir = "etc/dcann/"
-	backupFlags = settingsDir + "backup.env" // read by the backup timers; earlier releases put the age recipient there
+	backupFlags = settingsDir + "backup.env" // read by the backup timers; earlier releases kept the age public key in it
 )
 
 // Server is one machine of a country. Each runs a node, an auditor and a resolver. Clients require an auditor's cosignature, so
@@ -31,7 +31,7 @@ type Server struct {
 	Node
 	Domain string
 	First  bool // also runs the zone's keeper, the witness, the gate and the wallet host
-	Single bool // created without --node, so host names and paths omit the node's name
+	Single bool // the only server, created without --node; host names and paths omit its name
 
 	BackupRecipient string // an age public key
 }

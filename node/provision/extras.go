@@ -61,7 +61,7 @@ func (d *Cluster) apply(o NodeOptions) (err error) {
 		locations := slices.Clone(o.Zone)
 		for i, location := range locations {
 			if !strings.Contains(location, "://") {
-				locations[i], _ = filepath.Abs(location) // --dir was made absolute in the same way
+				locations[i], _ = filepath.Abs(location) // the caller made --dir absolute in the same way
 			}
 		}
 		x.settings["zone"] = strings.Join(locations, ",")
@@ -172,8 +172,8 @@ func sameCertificate(a, b node.Config) bool {
 	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
 }
 
-// take copies one of a member's settings whose value is a file path. If the file is in the member's directory, it is copied too.
-// Any other path is kept as it is, and is expected to exist on each node's machine.
+// take inherits one of a member's settings whose value is a file path. If the file is in the member's directory, the new node
+// gets a copy of it. Any other path is kept as it is, and is expected to exist on each node's machine.
 func (x *extras) take(m member, name, path string) {
 	if path == "" {
 		return
@@ -210,7 +210,7 @@ func (x extras) forNode(n Node, signs bool) (settings map[string]string, files m
 		delete(settings, "tls-key")
 	}
 
-	if !signs { // only a leader contacts the witnesses
+	if !signs { // a node without the checkpoint key never contacts the witnesses
 		delete(settings, "witnesses")
 		delete(copies, "witnesses")
 	}

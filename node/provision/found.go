@@ -87,7 +87,7 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	if _, set := settings["backup-recipients"]; set {
 		return nil
 	}
-	if signedElsewhere { // the registry may already have a backup key, and nobody would safeguard a second one
+	if signedElsewhere { // the registry may already have a backup key, and a second one would not be kept safe
 		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
 			"which age-keygen -y backup-key.txt prints")
 	}
@@ -95,8 +95,8 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	return err
 }
 
-// found creates the keys and the first policy of a new cluster directory. The policy is read from policyFile if that is set.
-// Otherwise the change callback edits the default policy, and a new accreditation key signs the result.
+// The method "found" creates the keys and the first policy of a new cluster directory. The policy is read from policyFile if that
+// is set. Otherwise the change callback edits the default policy, and a new accreditation key signs the result.
 func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)

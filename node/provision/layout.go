@@ -134,8 +134,8 @@ func checkPlan(nodes []Node) error {
 	return nil
 }
 
-// collisionKey returns a key that is equal for addresses that collide. Wildcard and loopback addresses are local to a machine, so
-// their key includes the host of the node's peer address.
+// collisionKey returns a key that is equal for addresses that collide. Wildcard and loopback addresses collide only on the same
+// machine, so their key includes the host from n.Address.
 func (n Node) collisionKey(address string) string {
 	local := func(address string) bool {
 		host, _, _ := net.SplitHostPort(address)

@@ -122,7 +122,7 @@ func (d *Cluster) DropOldAuthorities() (Renewal, error) {
 	return d.renewal(d.members, d.authority.Expires(), nodeCAFile), nil
 }
 
-// trust writes certs as the trusted CA bundle of the cluster directory and of every node.
+// trust writes the given certificates as the trusted CA bundle of the cluster directory and of every node.
 func (d *Cluster) trust(certs []byte) error {
 	if err := replaceFile(filepath.Join(d.Dir, authorityCertFile), certs, 0o644); err != nil {
 		return err

@@ -33,7 +33,8 @@ func RenderSettingsWithVoters(env Env, path string, voters []peerrpc.Peer, clust
 		return nil, false, nil
 	}
 
-	// If the node is dropped from the list, write node-address, because the list may have been the only record of its address.
+	// If the node is dropped from the list, write the node-address setting, because the list may have been the only record of its
+	// address.
 	var lines []string
 	listed := addressIn(voters, before.Name) != ""
 	if own := before.AdvertisedAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
@@ -53,7 +54,7 @@ func RenderSettingsWithVoters(env Env, path string, voters []peerrpc.Peer, clust
 		return nil, false, err
 	}
 
-	// A node that was added later has a node-address, which would override its new entry in the list.
+	// A node that joined after the founding has a node-address setting, which would override its new entry in the list.
 	address := addressIn(voters, before.Name)
 	if listed && before.NodeAddress != "" && address != before.NodeAddress && address != addressIn(before.Nodes, before.Name) {
 		text, err = env.ReplaceSetting(text, path, "node-address", []string{fmt.Sprintf("node-address: %q", address)})

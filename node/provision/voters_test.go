@@ -9,7 +9,7 @@ import (
 
 // The update-config command must not overwrite a node's voter list if that list may be newer than the leader's view.
 func TestUpdateConfigDoesNotOverwriteNewerVoterList(t *testing.T) {
-	// This is the voter list in the node's file. Each case has the member as the leader reports it.
+	// This is the voter list in the node's file. Each case gives the leader's view of the same member.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {
 		member  wire.NodeStatus

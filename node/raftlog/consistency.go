@@ -91,8 +91,9 @@ func (l *Log) AlignWithSnapshot(index, term uint64) error {
 	return l.measure()
 }
 
-// deleteTail deletes the entries in the range from..last, in batches from the end. The range's first entry reveals the conflict,
-// so it is deleted last. After a crash, the next start then finds the conflict again and finishes the deletion.
+// deleteTail deletes the entries in the range from..last, in batches from the end. The range's first entry is the one that
+// conflicts with the snapshot, so it is deleted last. After a crash, the next start then finds the conflict again and finishes
+// the deletion.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

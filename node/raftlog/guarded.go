@@ -37,8 +37,8 @@ type GuardedLog struct {
 // AsGuardedLog wraps l in the raft.LogStore that Raft must use.
 func (l *Log) AsGuardedLog(node Node) *GuardedLog { return &GuardedLog{Log: l, node: node} }
 
-// GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and does not return: Raft would
-// panic on the error, so the calling goroutine exits instead. stable.Set does the same.
+// GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and ends the calling goroutine, because Raft
+// would panic on a returned error. stable.Set does the same.
 func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 	err := g.Log.GetLog(index, into)
 	if err == nil {
@@ -48,7 +48,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 	// Installing a snapshot beyond the end of the log leaves a gap in the indexes. A missing entry in such a gap, or outside the
 	// log, is not corruption. Raft then sends a snapshot to the follower that needs the entry.
 	held, running := g.node.HeldByState()
-	outsideLog := err == raft.ErrLogNotFound // not errors.Is: the error for a gap wraps ErrLogNotFound
+	outsideLog := err == raft.ErrLogNotFound // errors.Is is not used, because it would also match the error for a gap
 	coveredGap := errors.Is(err, raft.ErrLogNotFound) && index <= held
 	if outsideLog || coveredGap {
 		return raft.ErrLogNotFound
@@ -57,7 +57,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // later writes fail with err, and the node stops because of err
+	g.stopNode(err, err) // err is both the error of later writes and the reason for stopping
 	runtime.Goexit()
 	return err
 }
@@ -65,12 +65,12 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (g *GuardedLog) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs implements raft.LogStore. After an error the leader steps down, and the outcome of its entries is unknown.
-// The node recovers from a full disk by itself. Any other disk error stops the node, because the file can no longer be
-// trusted: if fsync fails for a page, the next fsync does not retry that page.
+// StoreLogs implements raft.LogStore. After an error the leader steps down, and the outcome of its entries is unknown. The node
+// recovers from a full disk by itself. Any other disk error stops the node, because the file can no longer be trusted: if fsync
+// fails for a page, the next fsync does not retry that page.
 //
-// A full disk also stops the node while it replaces conflicting entries with the leader's. Raft v1.7.3 first deletes
-// the old entries and then writes the new ones. If that write fails, Raft keeps its old last index. It then looks for the
+// In one case a full disk stops the node too: while the node replaces conflicting entries with the leader's. Raft v1.7.3 first
+// deletes the old entries and then writes the new ones. If that write fails, Raft keeps its old last index. It then looks for the
 // deleted entries on every message, and rejects every message until the node restarts.
 func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	err := g.store(entries)
@@ -107,14 +107,13 @@ func (g *GuardedLog) store(entries []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 //
-// Raft deletes a prefix after it has taken a snapshot. The snapshot's index can be that of a no-op or a barrier entry. Raft
-// does not pass those to the state, so the state's durable index can be lower. The prefix is deleted only up to the
-// durable index, because at startup the log must continue where the state ends.
+// Raft deletes a prefix after it has taken a snapshot. The snapshot's index can be that of a no-op or a barrier entry. Raft does
+// not pass those to the state, so the state's durable index can be lower. The prefix is deleted only up to the durable index,
+// because at startup the log must continue where the state ends.
 //
-// Raft deletes a suffix when it conflicts with a new leader's log. A range that ends at the last index is always a suffix,
-// because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed
-// entries, the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of
-// deleting them.
+// Raft deletes a suffix that conflicts with a new leader's log. A range that ends at the last index is always such a suffix,
+// because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed entries,
+// the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of deleting them.
 func (g *GuardedLog) DeleteRange(from, to uint64) error {
 	last, err := g.LastIndex()
 	if err != nil {

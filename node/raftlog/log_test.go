@@ -135,7 +135,7 @@ func TestDeleteRangeSafetyChecks(t *testing.T) {
 				t.Fatalf("DeleteRange: got %v and the fatal error %v, want errors: %t", err, fatalErr, tt.stops)
 			}
 
-			// Probe whether the log still accepts writes, and remove the probe.
+			// Append a test entry to see whether the log still accepts writes, and then remove it.
 			if err := s.StoreLog(&raft.Log{Index: last + 1, Term: 2}); (err != nil) != tt.stops {
 				t.Errorf("StoreLog afterwards: got %v, want an error: %t", err, tt.stops)
 			}
@@ -312,7 +312,7 @@ func TestDirectorySyncErrorDuringRewriteIsFatal(t *testing.T) {
 	}
 }
 
-// A failed rename leaves the log unchanged. The new file is removed, or the next rewrite would reuse it.
+// A failed rename leaves the log unchanged. The new file must be removed, because the next rewrite would otherwise reuse it.
 func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)

@@ -28,7 +28,7 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangeFileHeader
-	before registry.Millis // the latest entry time in earlier files; with this --until, a restore never opens the file
+	before registry.Millis // the latest entry time in earlier files; an --until of this time excludes this file
 }
 
 // fileEntry is a Raft entry from a change file.
@@ -130,8 +130,8 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	return diskError(q.tape.record(entries, results))
 }
 
-// prepareTape starts recording entries before the first command that may have to be omitted, in case the state must be rewound.
-// It discards a large recording once a checkpoint covers every such command in the recording.
+// prepareTape starts recording entries before the first command that may have to be omitted, in case the state must be rolled
+// back. It discards a large recording once a checkpoint proves that none of the recorded commands has to be omitted.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

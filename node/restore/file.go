@@ -46,8 +46,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Entry times are not monotonic. If an entry is dated before an entry that precedes it, --until cannot exclude it without
-		// also excluding that preceding entry.
+		// Entry times are not monotonic. If a preceding entry has the same time or a later one, --until cannot exclude this entry
+		// without also excluding that one.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

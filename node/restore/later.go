@@ -15,7 +15,8 @@ import (
 // implicitly, because each voter may have different files, and all must reach the same state. A plan or a test restore loses
 // nothing, so it gets only a warning.
 //
-// The Timeline describes how far the given files reach. The Catalog holds any files that the restore has already considered.
+// The Timeline argument describes how far the given files reach. The Catalog argument holds any files that the restore has
+// already considered.
 func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, listed backups.Catalog) error {
 	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
 		return nil

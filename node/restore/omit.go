@@ -13,8 +13,8 @@ import (
 // Some commands can be proved only by a checkpoint. This file omits those that no checkpoint covers.
 //
 // Commands are omitted only after all files have passed their checks, because the files' state hashes cannot match afterwards.
-// The restore rewinds the state, and applies the entries again without those commands. The ordinary rules then reject the writes
-// that depend on them. The result depends only on the files, so all voters reach the same state.
+// The restore rolls the state back, and applies the entries again without those commands. The state's ordinary validation then
+// rejects the writes that depend on the omitted ones. The result depends only on the files, so all voters reach the same state.
 
 // maxListedRecords limits the length of Result.OmittedRecords.
 const maxListedRecords = 1000
@@ -116,7 +116,7 @@ func (o *omitter) diverge(index uint64) error {
 		return err
 	}
 
-	// The last checkpoint's seal may be in the same entry, before the omission.
+	// The shared history includes the last checkpoint, even if its seal is in this entry, before the omitted command.
 	position := max(o.store.NextPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
 	o.store.SharedPrefix = &fsm.HistoryPrefix{Position: position, Index: index - 1}
 	return nil

@@ -22,8 +22,8 @@ func newBackupQueue(env backups.Env, plan backups.Plan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
-// head returns the next backup to try. A backup may be postponed in favour of a substitute, but only once: on its second turn, it
-// is offered without substitutes.
+// head returns the next backup to try. A backup may be postponed in favour of a substitute, but only once. When its turn comes
+// again, it is returned without substitutes.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {

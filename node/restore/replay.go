@@ -38,7 +38,7 @@ type Result struct {
 // errTooLate means that the backup itself has entries after Restore.Until.
 var errTooLate = errors.New("take an earlier backup")
 
-// fileError means that a file passed verification but failed when it was applied. A new replay without it may succeed.
+// fileError means that a file passed verification but failed when it was applied. A new replay without that file may succeed.
 type fileError struct {
 	Path string
 	Err  error
@@ -59,7 +59,7 @@ func (r *replayer) run(ctx context.Context) error {
 	}
 
 	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
-	defer func() { _ = r.entries.dropTape() }() // Draft.Close reports any failure to clean up
+	defer func() { _ = r.entries.dropTape() }() // RestoreDraft.Close reports any failure to clean up
 
 	checkpoint, err := r.store.Log().LatestCheckpoint()
 	if err != nil {

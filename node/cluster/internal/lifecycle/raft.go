@@ -32,7 +32,7 @@ func (r *Raft) SetInstance(instance *raft.Raft) {
 	close(r.started)
 }
 
-// Started returns a channel that is closed once Set has been called.
+// Started returns a channel that is closed once SetInstance has been called.
 func (r *Raft) Started() <-chan struct{} { return r.started }
 
 func (r *Raft) HasStarted() bool { return isClosed(r.started) }

@@ -11,7 +11,7 @@ type Stopwatch struct {
 	elapsed time.Duration
 }
 
-// Lap returns the time since the first call of Lap. Each interval between two calls is capped at maxGap.
+// Lap returns the time since the first call of Lap. Each interval between two calls adds at most maxGap to that time.
 func (s *Stopwatch) Lap(now time.Time, maxGap time.Duration) time.Duration {
 	if s.Running() {
 		s.elapsed += min(now.Sub(s.lastLap), maxGap)

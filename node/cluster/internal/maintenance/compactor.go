@@ -73,9 +73,9 @@ func (c *Compactor) trimIfDue() {
 	_ = c.trim(keep)                                // after an error, the next call tries again
 }
 
-// trim deletes the oldest entries of the Raft log, and keeps the given number. The deleted entries are usually already durable in
-// the state, so trim avoids a snapshot. A snapshot would flush a partly filled memtable, and small flushes cause more
-// compactions.
+// trim deletes the oldest entries of the Raft log, and keeps the given number. If the entries to delete are already durable in
+// the state, as they usually are, trim takes no snapshot. A snapshot would flush a partly filled memtable, and small flushes
+// cause more compactions.
 //
 // Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
 func (c *Compactor) trim(keep uint64) error {
@@ -129,8 +129,8 @@ func (c *Compactor) truncateThrough(index uint64) error {
 	return c.Log.DeleteRange(first, index)
 }
 
-// verifyLog reads the whole Raft log. If an entry is damaged, it truncates the log through that entry, because this node could
-// not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
+// verifyLog reads the whole Raft log. If an entry is damaged, verifyLog deletes that entry and all earlier ones, because this
+// node could not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
 func (c *Compactor) verifyLog(ctx context.Context) error {
 	damaged, err := c.Log.ScanForCorruption(ctx)
 	if err != nil || damaged == 0 {
@@ -150,7 +150,7 @@ func (c *Compactor) verifyLog(ctx context.Context) error {
 		"Check the disk, which may be failing", damaged)
 }
 
-// Run calls Shrink periodically, until the node closes.
+// Run calls ShrinkRaftLogFile periodically, until the node closes.
 func (c *Compactor) Run() {
 	var lastFailure time.Time
 	c.Life.Repeat(shrinkCheckInterval, func() {

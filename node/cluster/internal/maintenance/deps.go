@@ -23,8 +23,8 @@ type SnapshotRaft interface {
 	Snapshot() raft.SnapshotFuture
 }
 
-// WatchdogRaft is the part of Raft that Watchdog uses. VerifyLeader goes through Raft's main loop, and so shows that the loop
-// runs.
+// WatchdogRaft is the part of Raft that Watchdog uses. VerifyLeader goes through Raft's main loop, so a reply shows that the loop
+// is running.
 type WatchdogRaft interface {
 	Members() raft.Configuration
 	VerifyLeader() raft.Future

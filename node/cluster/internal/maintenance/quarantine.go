@@ -25,7 +25,7 @@ func (q *Quarantine) StopAndBlockRestart(reason error) {
 	q.Life.Fail(errors.Join(reason, markErr))
 }
 
-// StopIfStateIsDamaged calls Fail if the state store has found a damaged file, and reports whether it did.
+// StopIfStateIsDamaged calls StopAndBlockRestart if the state store has found a damaged file, and reports whether it did.
 //
 // A sole voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests that
 // need the damaged file, and serves all others.

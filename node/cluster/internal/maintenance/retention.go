@@ -29,7 +29,7 @@ type receiver struct {
 	progressAt time.Time // when the receiver last advanced, or the transfer ended; zero during the transfer
 }
 
-// peerIndex is the retain index that another node last reported.
+// peerIndex is the lowest Raft index that another node last reported as needed.
 type peerIndex struct {
 	index uint64
 	at    time.Time
@@ -120,7 +120,7 @@ func (r *RaftLogRetention) LowestIndexNeededInCluster() uint64 {
 	return index
 }
 
-// hasRecentPeerIndex reports whether any other node has reported its retain index within peerIndexTTL.
+// hasRecentPeerIndex reports whether any other node has reported its lowest needed index within peerIndexTTL.
 func (r *RaftLogRetention) hasRecentPeerIndex() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

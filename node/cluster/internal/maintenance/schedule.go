@@ -17,7 +17,7 @@ type ScrubSchedule struct {
 	MaxPassPeriod time.Duration // maximum time between passes; from Period to a third of Deadline
 }
 
-// bytesPerPeriod is how much state adds one Period to the time between passes. A state smaller than that is scrubbed in one go.
+// The time between passes grows by one Period for each bytesPerPeriod of state. A smaller state is scrubbed in one step.
 const bytesPerPeriod = 256 << 20
 
 // tick is how often the Scrubber looks for work.
@@ -42,11 +42,11 @@ func (s ScrubSchedule) stepDelay(stateBytes uint64, progress float64) time.Durat
 	return time.Duration(progress * float64(s.passPeriod(stateBytes)/2))
 }
 
-// logRetention is the age at which a Raft entry may be scrubbed. A node that was offline for one Period needs the extra 10% to
-// start up.
+// logRetention is the age at which a Raft entry may be scrubbed. It is one Period plus 10%, so that a node that was offline for
+// one Period has time to start up and fetch the entry.
 func (s ScrubSchedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
-// maxHold is the longest time that a snapshot may delay an erasure, either because it is still being read, or because its
+// maxHold is the longest time that a snapshot may delay an erasure. A snapshot does so while it is being read, and while its
 // receiver needs the Raft entries that follow it.
 func (s ScrubSchedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 

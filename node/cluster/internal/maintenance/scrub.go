@@ -51,7 +51,7 @@ type Scrubber struct {
 	oldestSeen time.Time // when OldestErasureAge first saw that erasure; zero if none is pending
 }
 
-// ScrubTablesPeriodically periodically scrubs the state's tables, until the node closes.
+// ScrubTablesPeriodically scrubs the state's tables, until the node closes.
 func (s *Scrubber) ScrubTablesPeriodically() {
 	s.repeat(&s.tablesFault, func(ctx context.Context) error {
 		if err := s.scrubDueTables(ctx); err != nil {
@@ -61,7 +61,7 @@ func (s *Scrubber) ScrubTablesPeriodically() {
 	})
 }
 
-// ScrubRaftLogPeriodically periodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
+// ScrubRaftLogPeriodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
 // ScrubTablesPeriodically, so that a slow table compaction does not delay it.
 func (s *Scrubber) ScrubRaftLogPeriodically() {
 	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
@@ -108,7 +108,7 @@ func (s *Scrubber) ScrubNow(ctx context.Context) error {
 	defer cancel()
 
 	if s.isClean() {
-		return s.checkSnapshots(s.recorded()) // an incoming snapshot holds another node's tables
+		return s.checkSnapshots(s.recorded()) // a snapshot from another node may still hold erased data
 	}
 	erasure, err := s.ensureEntryAfterErasure(ctx)
 	if err != nil {

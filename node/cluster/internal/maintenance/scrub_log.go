@@ -25,9 +25,8 @@ type logScrub struct {
 	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
 }
 
-// minAge returns the age at which Raft entries may be removed. It adds the duration of any recent backup to the usual age. The
-// reason is that the first change file after a backup needs all entries since the backup's snapshot, but is written only once the
-// backup is complete.
+// minAge returns the age at which Raft entries may be removed: the usual age, plus the duration of any recent backup. The first
+// change file after a backup needs all entries since the backup's snapshot, and is written only once the backup is complete.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
 		if snapshot.IsBackup() {
@@ -46,8 +45,8 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	return min(s.logRetention()+longest, s.maxHold())
 }
 
-// scrubOldEntries removes the entries that replication no longer needs, if the Raft log's file holds erased data. Like the
-// leader, followers keep the newer entries, because any voter may become the leader.
+// scrubOldEntries removes the entries that replication no longer needs, if the Raft log's file holds erased data. Followers keep
+// the newer entries just as the leader does, because any voter may become the leader.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
 	if s.State.LastErasureIndex() <= s.logCleanIndex() {
@@ -55,7 +54,7 @@ func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	}
 	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, which relies on its leader to do this
 
-	if time.Since(last.rewriteAt) < s.logRewriteInterval() { // throttle failed rewrites too, as they cost as much
+	if time.Since(last.rewriteAt) < s.logRewriteInterval() { // throttles failed rewrites too, which are just as costly
 		return last.rewriteErr
 	}
 	through, err := s.lastRemovable(minAge)
@@ -85,7 +84,7 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 
 	needed := s.Retention.LowestIndexNeededInCluster()
 	if s.Leader.Leading() == nil && !s.Retention.hasRecentPeerIndex() {
-		needed = first // keep everything: after a start or without a leader, an unknown transfer may be running
+		needed = first // keep everything: a node that has just started or has no leader may not know of a transfer
 	}
 
 	// Also keep the last entry that a follower already has, because Raft reads its term before it sends the next entry.

@@ -61,7 +61,7 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 		d.observed.Reset()
 		return false
 	}
-	// Each gap between checks is capped at one interval, so exceeding one interval takes at least three checks.
+	// Lap adds at most one interval per check, so the observed time exceeds one interval only from the third check on.
 	observed := d.observed.Lap(now, d.interval())
 	return observed > d.interval() && stalled > d.timeout
 }

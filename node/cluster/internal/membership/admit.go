@@ -108,8 +108,8 @@ func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (startup.A
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
 
-	// After a disaster recovery, nodes of the old cluster may still run. The reply lists the old nodes that have not rejoined, so
-	// that the member ignores their Raft messages.
+	// After a recovery from quorum loss, nodes of the old cluster may still run. The reply lists the old nodes that have not
+	// rejoined, so that the member ignores their Raft messages.
 	recovery, err := c.Data.RecoveryRecord()
 	if err != nil {
 		return startup.AdmitReply{}, err

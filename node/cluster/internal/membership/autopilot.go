@@ -96,7 +96,6 @@ type delegate struct {
 	lastCall     time.Time // when lastResume was last called
 }
 
-// AutopilotConfig implements autopilot.ApplicationIntegration.
 func (d *delegate) AutopilotConfig() *autopilot.Config {
 	return &autopilot.Config{
 		CleanupDeadServers:      d.node.RemoveDeadAfter > 0,
@@ -107,7 +106,6 @@ func (d *delegate) AutopilotConfig() *autopilot.Config {
 	}
 }
 
-// NotifyState implements autopilot.ApplicationIntegration.
 func (d *delegate) NotifyState(*autopilot.State) {}
 
 // FetchServerStats implements autopilot.ApplicationIntegration. The numbers come from the members' reports.
@@ -124,7 +122,6 @@ func (d *delegate) FetchServerStats(
 	return stats
 }
 
-// KnownServers implements autopilot.ApplicationIntegration.
 func (d *delegate) KnownServers() map[raft.ServerID]*autopilot.Server {
 	return d.servers(d.node.Raft.Members(), time.Now())
 }
@@ -205,7 +202,7 @@ func (d *delegate) FilterFailedServerRemovals(
 
 // CalculatePromotionsAndDemotions implements autopilot.Promoter. It filters raft-autopilot's promotions, and keeps only members
 // that could replace the leader (see VoterEligibility). A member that has just rejoined after losing its data must first send
-// reports for StabilizationTime, because raft-autopilot may still consider it healthy from before the loss.
+// reports for StabilizationTime, because raft-autopilot may still remember it as healthy.
 func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
 	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
 	reports := d.node.Reports.All()

@@ -47,7 +47,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	defer watcher.Stop()
 
 	wasMember, votes := false, false
-	lastUnblocked := time.Now() // when the member last had no blocker
+	lastUnblocked := time.Now() // the last time that the member had no blocker
 	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
 		members := c.Data.Members() // the committed members; Raft.Members may be uncommitted
@@ -99,8 +99,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 		"see dcann cluster status --config FILE", name, role)
 }
 
-// fetchStatus gets a member's status from the leader. If the leader is unreachable, only this node's own status report is
-// available.
+// fetchStatus gets a member's status from the leader. If the leader is unreachable, it can return only this node's own status.
 func (c *Changer) fetchStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()

@@ -72,7 +72,7 @@ type Leader interface {
 	Leading() *lifecycle.LeaderTerm
 	// Explain replaces a generic error with a more specific cause, if one is known.
 	Explain(err error) error
-	// RetryUntilLeader repeats try for a limited time while it returns peerrpc.ErrNoLeader.
+	// RetryUntilLeader repeats the callback for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 }
 

@@ -88,8 +88,8 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 		}
 	}
 
-	// If a majority says that this node was removed, record the removal. Otherwise, clear it if any voter lists this node as a
-	// member. In all other cases, such as when no voter responds, change nothing.
+	// If a majority says that this node was removed, record the removal. Otherwise, clear a recorded removal if any voter lists
+	// this node as a member. In all other cases, such as when no voter responds, change nothing.
 	if sayRemoved >= len(voters)/2+1 {
 		d.Self.SetRemovalReported(true)
 	} else if sayMember > 0 {
@@ -120,18 +120,18 @@ func (d *Discovery) GreetUncontactedNodes() {
 	})
 }
 
-// silentNodes returns the nodes that Announce calls now. A leader calls the nodes that send it no status reports. A node without
-// a leader calls all nodes.
+// silentNodes returns the nodes that GreetUncontactedNodes should call now. A leader calls the nodes that send it no status
+// reports. A node without a leader calls all nodes.
 //
-// The candidates are the current members, and the founding members that the settings list. A founding member is called even
-// after its removal from the cluster, because it could still start with an empty disk and bootstrap a second cluster.
+// The candidates are the current members, and the founding members that the settings list. A founding member is called even after
+// its removal from the cluster, because it could still start with an empty disk and bootstrap a second cluster.
 func (d *Discovery) silentNodes() []string {
 	if hasRun, err := d.HasRun(); err != nil || !hasRun {
 		return nil // there is no cluster to announce
 	}
 	leader := d.Raft.LeaderName()
 	if leader != "" && leader != d.Name {
-		return nil // followers do not announce; their leader does
+		return nil // a follower leaves the hellos to its leader
 	}
 
 	reports := d.Reports.All()

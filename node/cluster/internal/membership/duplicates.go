@@ -42,7 +42,7 @@ func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
 	defer d.mu.Unlock()
 
 	switch {
-	case process == 0: // offline disaster recovery sends no process ID
+	case process == 0: // offline recovery from quorum loss sends no process ID
 		return false
 	case d.original[name] == process:
 		return false
@@ -62,8 +62,8 @@ func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
 	return false
 }
 
-// findOriginal finds out which process listens at the node's address. If that process is not caller, it records caller as a
-// duplicate.
+// findOriginal finds out which process listens at the node's address. If that is not the calling process, it records the calling
+// process as a duplicate.
 func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 	answer := d.SendHello(d.Life.Context(), peerrpc.Peer{Name: name})
 
@@ -76,8 +76,8 @@ func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 		return
 	}
 	d.original[name] = original
-	// If the node was just restarted, caller is its previous process and is also marked as a duplicate. That is harmless, because
-	// that process has exited.
+	// If the node has just restarted, the call came from its previous process, which is marked as a duplicate here. That is
+	// harmless, because that process has exited.
 	if original != caller {
 		d.duplicate[name] = caller
 	}

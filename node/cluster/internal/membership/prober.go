@@ -74,7 +74,8 @@ func (p *JoinProber) Probe(ctx context.Context, request Request) error {
 	return nil
 }
 
-// isFormerMember reports whether the named node was dropped from the cluster by a disaster recovery, and has not rejoined since.
+// isFormerMember reports whether the named node was dropped from the cluster by a recovery from quorum loss, and has not rejoined
+// since.
 func (p *JoinProber) isFormerMember(name string) bool {
 	recovery, err := p.RecoveryRecord()
 	if err != nil || recovery == nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// awayAfter selects the event that logs this node's removal. After this long without a leader, it is event.NodeRemovedWhileAway.
+// awayAfter selects the event with which this node logs its removal. If the node has had no leader for this long, the event is
+// event.NodeRemovedWhileAway.
 const awayAfter = 30 * time.Second
 
 // OwnMembership caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading

@@ -79,9 +79,9 @@ func (s *StartupCheck) Run() (passed bool) {
 			return true
 		}
 
-		// A node that is behind its backups requests its own demotion only if the other voters form a majority. Otherwise the
-		// demotion could not be committed, and would keep the node from voting even after an operator has overruled the backup
-		// check.
+		// A node that is behind its backups requests its own demotion only if the other voters that responded form a majority
+		// without it. Without that majority, the demotion would stay uncommitted, and would keep the node from voting even after
+		// an operator has overruled the backup check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {
@@ -118,8 +118,8 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, e
 }
 
 // requestAdmission asks the leader to demote this node, whose data are older than its backups. It returns ErrRolledBack once a
-// leader has done so, and nil otherwise. Only the demotion marks the data as rolled back. The backups alone are no proof: they
-// may come from a test copy of the node, and an operator can overrule them.
+// leader has done so, and nil otherwise. The data are marked as rolled back only after the demotion, because the backups alone
+// are no proof: they may come from a test copy of the node, and an operator can overrule them.
 func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {
@@ -211,8 +211,8 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.PollRes
 	return voters
 }
 
-// majorityAnswered reports whether node self and the nodes that replied are a majority of the voters. It ignores nodes with no
-// data or rolled-back data, because they do not remember how far this node had applied the Raft log.
+// majorityAnswered reports whether the named node and the nodes that replied are a majority of the voters. It ignores nodes with
+// no data or rolled-back data, because they do not remember how far this node had applied the Raft log.
 func majorityAnswered(self string, voters []string, answers []startup.PollResult) bool {
 	count := 0
 	if slices.Contains(voters, self) {

@@ -47,8 +47,8 @@ func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.Lead
 		c.term = term
 		c.maxSignedIsExact = false
 	}
-	// MaxSignedSize is the largest log size that an earlier leader may have signed. A witness that reports a larger size disputes
-	// the log. MaxSignedSize is an upper bound until the voters report what they have signed, which gives the exact size.
+	// MaxSignedSize is the largest log size that an earlier leader may have signed. If a witness reports a larger size, that is
+	// an objection. MaxSignedSize starts as an upper bound, and becomes exact once the voters report what they have signed.
 	if !c.maxSignedIsExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
 			c.consultation.MaxSignedSize = min(c.consultation.MaxSignedSize, size)

@@ -35,10 +35,10 @@ const (
 // WitnessConfigFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
 type WitnessConfigFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 
-// CosignatureCollector gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol; Cosigner decides
-// when to ask, and how long to wait.
+// CosignatureCollector gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol;
+// CosignatureCollector decides when to ask, and how long to wait.
 //
-// Only the Sealer's goroutine uses a Cosigner. The exceptions are UnwitnessedCheckpointCount and Failure, which any goroutine may call.
+// Only the Sealer's goroutine uses it. The exceptions are UnwitnessedCheckpointCount and Failure, which any goroutine may call.
 type CosignatureCollector struct {
 	Name          string // this node's name
 	LogSigner     *logsigner.Signer
@@ -56,7 +56,7 @@ type CosignatureCollector struct {
 	Leader           Leader
 
 	trust  *proof.Trust
-	client *logsigner.Witnesses // client for the witnesses in trust; nil if there are none
+	client *logsigner.Witnesses // client for the witnesses in the trust file; nil if there are none
 
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
@@ -68,7 +68,7 @@ type CosignatureCollector struct {
 	waitingSince time.Time // start of the wait for a cosignature quorum; zero if not waiting
 	lacksQuorum  bool      // this node's last checkpoint got too few cosignatures
 	unwitnessed  atomic.Uint64
-	lastClient   atomic.Pointer[logsigner.Witnesses] // copy of client that other goroutines may read
+	lastClient   atomic.Pointer[logsigner.Witnesses] // copy of c.client that other goroutines may read
 }
 
 // Failure returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.
@@ -120,8 +120,8 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
 
-	// An operator can overrule a witness's objection. That decision expires once the witness cosigns again, so that a later
-	// objection from the same witness stops signing.
+	// An operator can overrule a witness's objection. The overruling expires once the witness cosigns again, so that a later
+	// objection from the same witness blocks signing again.
 	_ = c.client.ExpireOverruledObjections(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum

@@ -18,8 +18,8 @@ import (
 // BootstrapIndex is the Raft index of a cluster's first configuration.
 const BootstrapIndex = 1
 
-// largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. known is false if a
-// larger one may exist.
+// largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. The second result is
+// false if a larger one may exist.
 //
 // A node that once signed may since have been removed, or have lost its disk and rejoined. Both events change the Raft
 // configuration. So the result is certain in only two cases:

@@ -15,8 +15,10 @@ func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
 	n := newTestNode(t)
 
 	// In every case, voter b has signed size 5 under the founding configuration. The largest size is known only if all voters
-	// reply. In addition, the membership must be unchanged, either since the founding or since a voter signed in this timeline.
-	// configIndex is the index of the current Raft configuration. Each reply carries the index under which the voter signed.
+	// reply, and the membership has not changed since the founding or since a voter signed in this timeline.
+	//
+	// configIndex is the index of the current Raft configuration. Each reply carries the configuration index under which the
+	// voter signed.
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64

@@ -30,10 +30,10 @@ const (
 //
 // The call has a second job: the leader and the voter swap their objections. An objection arises when a witness, an external
 // server that cosigns checkpoints, claims to have cosigned a checkpoint which this log lacks. The log may then have lost entries,
-// so the leader must sign nothing while there is an objection.
+// so no leader may sign while there is an objection.
 //
-// The next leader must not sign either. This call stores the objections on a majority of the voters. A later leader also calls a
-// majority before it signs, so at least one reply contains the objections.
+// This call stores the objections on a majority of the voters. A later leader also calls a majority before it signs, so at least
+// one reply tells it of the objections.
 type RootRequest struct {
 	Index      uint64                `cbor:"1,keyasint"`
 	Objections []logsigner.Objection `cbor:"2,keyasint,omitempty"`
@@ -71,9 +71,9 @@ func (p *Publisher) HandleRootRequest(ctx context.Context, request RootRequest) 
 // maySign reports whether this node may be about to sign a checkpoint: it leads, or it was just deposed and is still inside
 // Publisher.sign.
 //
-// The order of the two checks matters. sign sets p.signing, and only then verifies that the node leads. So once the node is seen
-// not to lead, any call of sign that can still succeed has set the flag. If the flag were read first, a leader could enter sign
-// and be deposed between the two checks, and both would be false.
+// The order of the two checks matters. p.sign sets p.signing, and only then verifies that the node leads. So if the first check
+// finds that the node does not lead, any call of p.sign that can still succeed has already set the flag. If the flag were read
+// first, a leader could enter p.sign and be deposed between the two checks, and both would be false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
 // RootHashCheck compares the log's root hash among the voters, before the leader signs a checkpoint. It is safe for concurrent

@@ -28,8 +28,8 @@ const resealAfter = 5 * time.Second
 
 // Sealer seals the log while this node leads, and passes each seal to the Publisher.
 //
-// Seals need a minimum cluster version. Below it, every node backfills instead: it builds the log's Merkle tree locally, in the
-// background. So the first seal after an upgrade has little to add, and does not block writes for long.
+// Seals need a minimum cluster version. Below that version, every node backfills instead: it builds the log's Merkle tree
+// locally, in the background. The first seal after the upgrade then has little to add, and does not block writes for long.
 type Sealer struct {
 	Zone        ZoneVersionFunc // nil if the node follows no root zone
 	Now         func() registry.Millis
@@ -87,8 +87,8 @@ func (s *Sealer) Run() {
 // Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new log
 // entry should end the sleep early.
 func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
-	// The log's first entry may enable seals. Check for an empty log before calling NextSealTime, so that an entry that arrives
-	// between the two calls still ends the sleep.
+	// The first entry of an empty log may enable seals, so it must end the sleep. Check for an empty log before calling
+	// NextSealTime, so that an entry that arrives between the two calls is not missed.
 	logEmpty := s.State.NextPosition() == 0
 	if _, sealsEnabled := s.State.NextSealTime(); !sealsEnabled {
 		pause = s.backfill()
@@ -156,7 +156,8 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 		return
 	}
 
-	// A zone that does not list this log may belong to another network, and a log entry for it could never be removed.
+	// Log the zone only if it lists this log's key. Any other zone may belong to another network, and its log entry could never
+	// be removed.
 	zone, admitted := s.Zone(published.Key)
 	if !admitted || zone == s.loggedZone {
 		return

@@ -104,7 +104,8 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 
-	// Skip keyProbeInterval during a fault, to notice its end sooner, and when the leader may pick this node as its successor.
+	// Probe without waiting for keyProbeInterval in two cases: during a fault, to notice its end sooner, and when the leader may
+	// pick this node as its successor.
 	urgent := s.Fault() != nil || s.RecentlyPolled()
 	if !urgent && time.Since(s.keyProbedAt) < keyProbeInterval {
 		return
@@ -124,9 +125,8 @@ func (s *Signer) probe(isLeader bool) {
 
 // signAgain repeats all steps of signing for a checkpoint that is already published.
 //
-// It passes LogSigner the configuration index of the previous signature, not the current one. A later leader would treat the
-// current index as proof that a leader has signed under the current configuration (largestsigned.go), but this node does not
-// lead.
+// It passes LogSigner the configuration index of the previous signature, because this node does not lead. A later leader would
+// mistake the current index for proof that a leader has signed under the current configuration (largestsigned.go).
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
 	if last := s.LogSigner.LastSignedCheckpoint(); last != nil && last.TimelineNumber == checkpoint.Epoch {
@@ -145,7 +145,7 @@ func (s *Signer) checkSettings() error {
 	if s.LogSigner == nil {
 		return errNoKey
 	}
-	if published.Epoch == s.EndedTimeline { // an ended log is never signed again, so the policy must not list a key for it
+	if published.Epoch == s.EndedTimeline { // an ended log is never signed again, so it needs no key in the policy
 		return nil
 	}
 
@@ -159,8 +159,8 @@ func (s *Signer) checkSettings() error {
 
 // checkFirstKey returns an error if the policy does not allow this node's key for a log that has no checkpoint yet.
 //
-// Fault does not report this error. After a restore it affects all voters until the policy changes, so another leader would not
-// help.
+// Fault does not report this error. After a restore, all voters have the error until the policy changes, so another leader would
+// not help.
 func (s *Signer) checkFirstKey() error {
 	log := s.State.Log()
 	if s.LogSigner == nil || s.Replica || log.CurrentPublication() != nil {

@@ -46,7 +46,7 @@ type Report struct {
 	// Settings lists the optional settings that this node has and that a leader needs.
 	Settings []string `cbor:"20,keyasint"`
 
-	// KeepFrom is the first Raft entry that must be kept because a node that receives this node's snapshot needs it, or 0.
+	// KeepFrom is the first Raft entry that a receiver of this node's snapshots still needs, or 0.
 	KeepFrom uint64 `cbor:"21,keyasint,omitempty"`
 
 	// RefusesSnapshot is set if the node lacks the disk space to catch up. Faults has the details.

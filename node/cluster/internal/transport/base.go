@@ -25,8 +25,8 @@ func NewLoopback(name string) *BaseTransport {
 	return &BaseTransport{Transport: own, sendToSelf: sendToSelf}
 }
 
-// NewNetwork returns a transport that reaches the other nodes over links. It receives messages only from the nodes for which
-// accepts returns true.
+// NewNetwork returns a transport that reaches the other nodes over the given links. It receives messages only from the nodes that
+// the callback accepts.
 func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*BaseTransport, error) {
 	if guard, ok := links.(peerrpc.RaftConnFilter); ok {
 		guard.GuardRaft(accepts)

@@ -2,7 +2,7 @@
 //
 // Filter is the raft.Transport that Raft uses. It holds back or corrects the messages that would trigger known defects of
 // hashicorp/raft v1.7.3, and keeps a node out of elections while it must not lead. FormerMemberFilter drops messages from nodes
-// that a disaster recovery left behind. Replication tracks whether a leader's entries arrive.
+// that a recovery from quorum loss left behind. ReplicationTracker tracks whether a leader's entries arrive.
 //
 // Start reading at Filter. node/cluster/DESIGN.md, "Hazards", lists each defect with its test.
 package transport

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// FormerMemberFilter drops Raft messages from the members that a disaster recovery left behind.
+// FormerMemberFilter drops Raft messages from the members that a recovery from quorum loss left behind.
 //
 // After the loss of a majority, an operator recovers one node. That node appends a "recovery entry" in a much higher term: a
 // configuration without the lost nodes. If the lost nodes come back, they are still a majority of the old configuration. By
@@ -62,8 +62,8 @@ func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
 	return true
 }
 
-// hasRejoined reports whether a former member has joined the recovered cluster. If rpc is inconclusive, retryAt may be an earlier
-// PrevLogEntry with which an AppendEntries request could settle the question. Otherwise retryAt is 0.
+// hasRejoined reports whether a former member has joined the recovered cluster. If rpc is inconclusive, retryAt may name an
+// earlier index: an AppendEntries request with that PrevLogEntry could settle the question. In all other cases, retryAt is 0.
 func (f *FormerMemberFilter) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
 	// This node may itself have just joined, and not have the recovery entry yet. Its configuration is then from before the
 	// recovery, and so says nothing about who is a member now.
@@ -97,8 +97,8 @@ func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 
 // SenderHasRecoveryEntry reports whether the request proves that the sender's Raft log contains the recovery entry.
 //
-// If the request is inconclusive, retryAt may be an earlier PrevLogEntry with which another request could settle the question.
-// Otherwise retryAt is 0.
+// If the request is inconclusive, retryAt may name an earlier index: a request with that PrevLogEntry could settle the question.
+// In all other cases, retryAt is 0.
 func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {

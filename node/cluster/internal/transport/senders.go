@@ -15,7 +15,8 @@ import (
 // and the sender's name in a message is not authenticated. So the network layer calls this method with the name from the sender's
 // certificate (peerrpc.RaftConnFilter).
 //
-// It waits until this node takes part in Raft. By then this node has learned which voters joined while it was down.
+// The method blocks until this node takes part in Raft, because only then has this node learned which voters joined while it was
+// down.
 func (f *Filter) AcceptsSender(name string) bool {
 	if !f.waitForParticipation() {
 		return false

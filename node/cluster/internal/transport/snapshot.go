@@ -126,7 +126,8 @@ func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotReques
 	case *raft.AppendEntriesRequest:
 		return stalled && request.Term == transfer.Term // the sender has abandoned the transfer
 	case *raft.RequestPreVoteRequest, *raft.RequestVoteRequest:
-		// Only voters receive vote requests. A voter that still hears from its leader would deny the vote anyway.
+		// A node that still hears from its leader would deny the vote anyway, so the transfer may continue. Nonvoters get no vote
+		// requests.
 		return stalled && time.Since(f.Raft.LastContact()) >= f.ElectionTimeout/2
 	}
 	return false
