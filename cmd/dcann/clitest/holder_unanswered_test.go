@@ -37,8 +37,8 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 
-		// A renewal's response is lost, and the request for the grant list gets a proxy's HTML page. The revocation must still
-		// end the successor.
+		// A renewal's response is lost, and a proxy responds to the request for the grant list with an HTML page. The revocation
+		// must still end the successor.
 		renewed := string(d.approve(d.laptop).name)
 		d.oldVault.injectFault("lost", isDeposit)
 		d.laptop.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
@@ -105,8 +105,8 @@ func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 	})
 }
 
-// The wallet treats a provider's 404 as "no gate, so no grants" only if there is no sign that the provider ever had a gate.
-// Otherwise the grant list might be incomplete, and the command must fail.
+// The wallet treats a provider's 404 as "no gate, so no grants" only if there is no sign that the provider ever had a gate. If
+// there is such a sign, the grant list might be incomplete, so the command must fail.
 func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -160,7 +160,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 			d.requestLink())
 		p.expectStdout("https://shop.example/back?state=s&error=access_denied", "grant", "deny", d.requestLink())
 
-		// A link that was wrapped into several arguments still works.
+		// A link still works if line wrapping has split it into several arguments.
 		wrapped := d.requestLink()
 		p.mustRun("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
 		p.expectExit(program.ExitOK, "no grant in force: --all", "grant", "list")

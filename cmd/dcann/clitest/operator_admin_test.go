@@ -88,12 +88,12 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 	})
 }
 
-// "cluster check" reports a node that is down as "no answer", and not as diverged. Otherwise it would advise the operator to
-// rejoin a node whose data is intact.
+// "cluster check" reports a node that is down as "no answer". If it reported the node as diverged, it would advise the operator
+// to rejoin a node whose data is intact.
 func TestUnreachableNodeIsNotReportedAsDiverged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// In each case, the field "nodes" is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the
-		// field "prints", and stderr must contain wantText.
+		// In each case, the "nodes" field is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the text
+		// in the "prints" field, and stderr must contain wantText.
 		for _, tt := range []struct{ nodes, prints, wantText string }{
 			// n2 has diverged.
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,

@@ -37,7 +37,7 @@ func TestServersReportUnusableDataDirectory(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		command    string
-		fills      string // outcome when the disk fills up while it runs; empty to skip
+		fills      string // outcome if the disk fills up while the program runs; empty to skip
 		leftFree   int64  // bytes left free when filling the disk
 		startsFull string // outcome of starting on a full disk
 		readOnly   string // outcome of starting on a read-only disk
@@ -184,8 +184,8 @@ func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
 	})
 }
 
-// mountWithInodes mounts a small tmpfs with count inodes on dir. If count is 0, the tmpfs has no inode limit and reports no
-// count.
+// mountWithInodes mounts a small tmpfs on dir, with the given number of inodes. If that number is 0, the tmpfs has no inode limit
+// and reports no inode count.
 func mountWithInodes(t *testing.T, dir string, count int) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {

@@ -43,7 +43,7 @@ func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
 		a.expect(program.ExitOK, "epoch rises to 2", "sign", "--yes", "--key", a.key, "--out", a.file("sold.signed"), sold)
 
 		// The company was sold, but the operator submits the "same owner" decision by mistake, so the company keeps its grants.
-		// The clerk page then shows an alert with a command that ends them.
+		// The clerk page then shows an alert with a command that ends those grants.
 		a.mustRun("sign", "--yes", "--key", a.key, "--out", a.file("kept.signed"), kept)
 		a.mustRun("submit", a.file("kept.signed"))
 		_, command, _ := strings.Cut(browse(t, link, nil, 200, "--epoch 2"), "<code>dcann ")

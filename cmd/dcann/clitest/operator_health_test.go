@@ -95,8 +95,8 @@ func TestHealthShowsRoleVersionAndLag(t *testing.T) {
 		expectOutput(t, nil, "health --registry "+address, program.ExitOK, ` yes +leader +test +0\.0s +no witness is configured$`)
 		expectOutput(t, nil, "health -o json "+address, program.ExitOK, `"answer": "ok, but no witness`, `"role": "leader"`)
 
-		// A monitor that accepts JSON among other types still gets plain text. A missing witness does not set the metric
-		// dcann_warning, because it has its own alert.
+		// A monitor that accepts JSON among other types still gets plain text. The metric dcann_warning is not set for a missing
+		// witness, because a separate alert covers that case.
 		browse(t, address+"/readyz", nil, 200, "ok, but", "Accept", "application/json, text/plain, */*")
 		browse(t, address+"/metrics", nil, 200, "\ndcann_warning 0\n")
 	})

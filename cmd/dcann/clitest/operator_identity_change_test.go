@@ -205,7 +205,7 @@ func TestOrgCreateIsIdempotent(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		again := func(flags string) commandResult {
-			time.Sleep(time.Second) // within the same second, the operation would be identical
+			time.Sleep(time.Second) // wait, or the new operation would be identical to the last one
 			return p.runLine("org create --rotation ./owner.pem --sign-key ./old.pem --name Vault --role provider " + flags)
 		}
 		const same = "--endpoint https://a.example/,https://b.example/"

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A company with a new name or LEI may have been sold. No command may accredit the change, and thereby keep or end the company's
-// grants, until the operator has said whether the owner is the same.
+// A company with a new name or LEI may have been sold. Accrediting the change either keeps or ends the company's grants. So no
+// command may accredit it until the operator has said whether the owner is the same.
 func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

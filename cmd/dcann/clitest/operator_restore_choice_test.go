@@ -25,8 +25,8 @@ func (n *backedUpNode) expectRestoreOf(changeFile string, flags ...string) {
 	}
 }
 
-// expectRefusalWithoutLoss checks that a restore fails with an error that contains cause, and does not suggest --until, which
-// would discard writes.
+// expectRefusalWithoutLoss checks that a restore fails with an error that contains the given cause. The error must not suggest
+// --until, which would discard writes.
 func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
 	n.t.Helper()
 	code, _, output := n.run(n.t.Context(), n.restoreArgs(args...)...)

@@ -12,7 +12,8 @@ import (
 )
 
 // The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. A restore from the
-// copies must fail, however they are specified, until the operator chooses to include or ignore the later writes.
+// copies must fail until the operator chooses to include or ignore the later writes. It does not matter how the command line
+// names the copies.
 func TestRestoreFromOutdatedCopiesFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

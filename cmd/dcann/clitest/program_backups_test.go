@@ -108,7 +108,7 @@ func (f *writerFixture) checkEncryptedRestore(restore, path string) {
 	}
 }
 
-// expectExit runs a command line. It must exit with code, and its stderr must contain text.
+// expectExit runs a command line. It checks the exit code, and that stderr contains the given text.
 func (f *writerFixture) expectExit(code int, text, line string) {
 	f.t.Helper()
 	if got, output := f.try(line); got != code || !strings.Contains(output, text) {

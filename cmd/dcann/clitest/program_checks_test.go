@@ -24,7 +24,7 @@ func TestChecksTable(t *testing.T) {
 	expectChecksInManual(t, "node", address)
 }
 
-// expectChecksInManual fails unless the manual and the metrics served at address list the same checks for server.
+// expectChecksInManual compares the checks that the manual lists for a server with those in the metrics at the given address.
 func expectChecksInManual(t *testing.T, server, address string) {
 	page, err := os.ReadFile("../../../docs/guides/monitoring.md")
 	if err != nil {

@@ -52,7 +52,7 @@ func (tr *traffic) pass(w http.ResponseWriter, r *http.Request, backend http.Han
 	backend.ServeHTTP(w, r)
 }
 
-// serve starts an HTTP/2 server in front of backend, and counts its connections under name.
+// serve starts an HTTP/2 server in front of the backend, and counts the server's connections under the given name.
 func (tr *traffic) serve(t *testing.T, name string, backend http.Handler) *httptest.Server {
 	server := unstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { tr.pass(w, r, backend) }))
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {

@@ -56,7 +56,8 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 // csvOutputs maps a command, or a source file that serves CSV, to its CSV output.
 type csvOutputs map[string]string
 
-// requireNoFormula fails if a spreadsheet would evaluate a cell of text, whichever separator it uses.
+// requireNoFormula fails if a spreadsheet would evaluate any cell of the CSV text. It allows for each separator that a
+// spreadsheet may use.
 func requireNoFormula(t *testing.T, writer, text string) {
 	t.Helper()
 	if !strings.Contains(text, "2+2") {

@@ -82,7 +82,8 @@ func (f guardFixture) expand(line string) []string {
 	return words
 }
 
-// callingServer redirects a command line to another server. A line with --admin is sent to socket, and any other to address.
+// callingServer redirects a command line to another server. It uses the given socket if the line has --admin, and otherwise the
+// given address.
 func callingServer(args []string, address, socket string) []string {
 	if slices.Contains(args, "--admin") {
 		return withFlag(args, "--admin", "unix:"+socket)

@@ -97,7 +97,8 @@ func TestBulkResolveResumesAfterInterruption(t *testing.T) {
 	})
 }
 
-// The input file changes between two runs. The second run notices only after it has read some rows, and must not drop them.
+// The input file changes between two runs. The second run notices the change only after it has read some rows, and must not drop
+// those rows.
 func TestBulkResolveStartsOverIfInputChanged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))

@@ -184,7 +184,7 @@ func startThirdPartySite(t *testing.T, caFile string, h http.HandlerFunc) (addre
 	return l.Addr().String()
 }
 
-// tunnel answers CONNECT with a connection to address.
+// tunnel handles a CONNECT request by connecting the client to the given address.
 func tunnel(w http.ResponseWriter, address string) {
 	site, err := net.Dial("tcp", address)
 	if err != nil {

@@ -47,7 +47,8 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 		for _, row := range writers {
 			tr := f.newTrial(row)
 			for free := int64(0); free < 1<<20; free = 2*free + int64(os.Getpagesize()) {
-				// tr.run calls this function before the command, and calls the function that it returns afterwards.
+				// tr.run calls this callback before the command. After the command, it calls the function that the callback
+				// returned.
 				code := tr.run(fmt.Sprintf("%d free bytes", free), tr.start, func() func() {
 					filler := fillDisk(t, disk, free)
 					return func() { f.check(os.Remove(filler)) }

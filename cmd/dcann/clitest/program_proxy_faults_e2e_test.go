@@ -52,8 +52,8 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 	return rules
 }
 
-// everyRequest injects six of the nine faults at every request, and the other three in rotation. With -all-faults it injects all
-// nine at every request.
+// everyRequest injects six of the nine faults at every request. The other three faults take turns from request to request. With
+// -all-faults, it injects all nine at every request.
 func everyRequest(requests []string) []faultproxy.Rule {
 	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
@@ -97,7 +97,7 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			tr.validate(got)
 		}
 
-		if !got.hit && isVirtual() { // in real time, the baseline may include a chance retry
+		if !got.hit && isVirtual() { // in real time, the baseline may have an incidental retry
 			f.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
 		if rule.Fault.Lost && isWrite(tr.baseline.requests[rule.Skip]) {

@@ -18,7 +18,7 @@ import (
 const willHold = "will be held"
 
 // plantBackupFromClone imitates a backup from a clone of the server that has accepted further writes. It creates an empty file,
-// because servers read only the name. The name is that of an existing backup (like), with a later time and position.
+// because servers read only the name. The name is copied from the given existing backup, but has a later time and position.
 func plantBackupFromClone(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))

@@ -349,8 +349,8 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
 	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
 
-	// --timeline is required, because the timeline is known from nowhere else. This backup's custom file name omits it, and the
-	// gate's data directory is lost.
+	// --timeline is required, because the restore has no other source for the timeline: this backup's custom file name omits it,
+	// and the gate's data directory is lost.
 	g.expectGate(program.ExitRefused, "--timeline", "restore", own)
 	timeline := regexp.MustCompile(`Z-(\w{12})`).FindStringSubmatch(dated)[1]
 

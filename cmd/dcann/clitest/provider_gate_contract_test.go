@@ -97,8 +97,8 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 func TestEveryGateErrorReasonIsInOpenAPI(t *testing.T) {
 	t.Parallel()
 
-	// want and got both map an error reason to its HTTP status. want comes from the constants in the source, and got from the
-	// OpenAPI file.
+	// Both maps go from an error reason to its HTTP status. The "want" map comes from the constants in the source, and the "got"
+	// map from the OpenAPI file.
 	want := map[string]string{}
 	got := map[string]string{}
 	for _, file := range []string{"../../../registry/grant/errors.go", "../../../registry/vault/problem.go"} {

@@ -173,7 +173,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 
 	var rounds []gateRound
 
-	// round uploads, grants and reads. With an odd size, such as 1001, it also revokes the grant.
+	// The round function uploads a file, deposits a grant, and reads. With an odd size, such as 1001, it also revokes the grant.
 	round := func(size int) error {
 		r, err := c.round(fmt.Sprint("file-", len(rounds)), size)
 		rounds = append(rounds, r)

@@ -80,7 +80,8 @@ func (f *gateFixture) backUpToBucket(endpoint string) {
 		endpoint, identity.Recipient(), strings.TrimPrefix(string(settings), "{")), 0o600))
 }
 
-// runGateProcess runs a subcommand of dcann gate as a process, checks that it succeeds and prints text, and returns all output.
+// runGateProcess runs a subcommand of "dcann gate" as a process, and returns all output. The command must succeed, and print the
+// given text.
 func (f *gateFixture) runGateProcess(line, text string) string {
 	f.t.Helper()
 	cmd := exec.CommandContext(f.t.Context(), "dcann", strings.Fields("gate "+line+" --config gate.yaml")...)

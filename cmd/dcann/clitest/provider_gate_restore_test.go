@@ -170,7 +170,8 @@ func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	})
 }
 
-// backUpTo waits a second, so that the file gets a new timestamp. It then runs dcann gate backup, and expects text in the output.
+// backUpTo waits a second, so that the file gets a new timestamp. It then runs "dcann gate backup", and expects the given text in
+// the output.
 func (f *gateFixture) backUpTo(dir, text string, flags ...string) {
 	f.t.Helper()
 	time.Sleep(time.Second)
@@ -204,7 +205,7 @@ func TestGateRestoreCanSkipAbandonedTimeline(t *testing.T) {
 		f.expectGate(program.ExitOK, "restored", "restore", data, journal, dir)
 		f.start(data, journal)
 		f.backUpTo(dir, "-whole-", "--journal", journal)
-		time.Sleep(3 * time.Second) // a gate rejects sign-ins timestamped at the moment of its restorets restore
+		time.Sleep(3 * time.Second) // a gate rejects sign-ins that have the restore's timestamp
 		f.client().mustRevoke(name)
 		f.stop(os.Interrupt)
 
@@ -257,7 +258,7 @@ func TestGateRestoreRecoversRevocationAfterDiskRollback(t *testing.T) {
 		f.expectGate(program.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
 		f.expectGate(program.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
 		f.start("--data", f.file("new"))
-		time.Sleep(3 * time.Second) // a gate rejects sign-ins from the moment of its restore
+		time.Sleep(3 * time.Second) // a gate rejects sign-ins that have the restore's timestamp
 		c.expectShopRead(revived, grant.Revoked)
 	})
 }
@@ -281,7 +282,7 @@ func TestUnattendedTestRestoreFailsIfJournalIsOld(t *testing.T) {
 		}
 		f.runLine("gate restore --rehearse ./scratch --unattended %s", dir)
 
-		time.Sleep(61 * time.Minute) // no longer than needed: the running registry makes virtual time slow
+		time.Sleep(61 * time.Minute) // kept short, because virtual time is slow while the registry runs
 		expectFailure("the recovery point of the journal")
 
 		changeFiles, _ := filepath.Glob(dir + "/changes-journal-*")

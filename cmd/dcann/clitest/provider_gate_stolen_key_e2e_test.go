@@ -62,7 +62,7 @@ func (f *twoCountries) withPublicStrand(registryURL string) string {
 	return id
 }
 
-// Declaring a signing key stolen voids the provider's acceptances of strands. Once it has a new key, the gate must accept the
+// Declaring a signing key stolen voids the provider's acceptances of strands. Once the gate has a new key, it must accept the
 // strands again automatically. That includes a strand in a country that is unreachable at first.
 func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	t.Parallel()

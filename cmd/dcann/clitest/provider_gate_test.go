@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The test follows a customer through the provider's commands: invitation, quota, bill and erasure. expectGate runs a
-// subcommand of dcann gate, and expects an exit code and a text, which may be empty.
+// The test follows a customer through the provider's commands: invitation, quota, bill and erasure. expectGate runs a subcommand
+// of "dcann gate", and expects an exit code and a text, which may be empty.
 func TestCustomerCanBeBilledAndErased(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
@@ -172,8 +172,8 @@ func TestGateBackupAndRestore(t *testing.T) {
 	})
 }
 
-// If the journal was moved without updating the revocations setting, or its disk is not mounted, the gate must not create an
-// empty one.
+// If the journal was moved without updating the "revocations" setting, or its disk is not mounted, the gate must not create an
+// empty journal.
 func TestGateWithLostJournalRequiresAcceptLossFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")

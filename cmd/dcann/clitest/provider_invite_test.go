@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// expectFolder redeems an invitation code as holder, and checks that the given strand then serves the file from folder.
+// expectFolder makes the holder redeem an invitation code, and checks that the given strand then serves the given folder's file.
 func expectFolder(holder *person, code, strand, folder string) {
 	holder.t.Helper()
 	if shown := holder.mustRun("vault", "join", code); !strings.Contains(shown, " "+strand+"/old.txt") {
@@ -210,7 +210,7 @@ func TestGateCreatedByInitCanBeRestoredOnNewMachine(t *testing.T) {
 	})
 }
 
-// A failed run cleans nothing up, so it leaves the same files as a kill at that moment would.
+// A failed run does no cleanup, so it leaves the same files as a run that is killed at that moment.
 func TestInviteResumesAfterInterruption(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)

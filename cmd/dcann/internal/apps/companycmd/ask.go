@@ -54,8 +54,8 @@ func (r *askFlags) signInAlone() bool {
 		"frequency", "retention", "onward", "terms", "terms-file", "pay", "discount"}, r.flags.Changed)
 }
 
-// AddRequestFlags adds to f the flags that describe the access which a company requests. Call the returned function after parsing
-// to get their values.
+// AddRequestFlags defines the flags that describe the access which a company requests. To get their values, call the returned
+// function after parsing.
 func AddRequestFlags(f *pflag.FlagSet) func() (grant.Ask, error) {
 	r := new(askFlags)
 	r.add(f)
@@ -131,7 +131,8 @@ func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error
 	}
 
 	for _, value := range values {
-		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.CleanToken would drop a trailing ?
+		// input.CleanToken is not used, because it would drop a trailing "?".
+		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":")
 		kind, err := grant.ParseLinkKind(name)
 		if err != nil {
 			return nil, errtag.Usagef("--link: %v", err)

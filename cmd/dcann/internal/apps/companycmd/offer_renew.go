@@ -69,8 +69,8 @@ func runOfferRenew(ctx context.Context, opts *offerRenewOptions) error {
 	return errors.Join(err, refused)
 }
 
-// renewOffers re-signs the offers that are due, but only those whose current signature is valid. Otherwise anyone who can write
-// to the offers file on the web server could get an offer signed.
+// renewOffers re-signs the offers that are due, but only those whose current signature is valid. Without that check, anyone who
+// can write to the offers file on the web server could get an offer signed.
 func renewOffers(ctx context.Context, opts *offerRenewOptions, f *offers.File, due []*grant.Offer) (refused, err error) {
 	self, err := provedCompany(ctx, opts.session, due[0].Company)
 	if err != nil {

@@ -131,7 +131,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	return o.report(record, settings, uses)
 }
 
-// read parses and validates the settings in text, in the same way as the connector. id is empty if they name no company yet.
+// read parses and validates the settings text as the connector does. The id is empty if the settings name no company yet.
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
 	s := Kind.AddFlagsToSubcommand(o.session, nil)
 	r := roleOf(s)
@@ -181,8 +181,7 @@ func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 	return uses, nil
 }
 
-// uncovered returns the needed uses that none of the existing uses (have) covers. It compares only purposes and classes, not
-// bounds.
+// uncovered returns the needed uses that no existing use covers. It compares only purposes and classes, not bounds.
 func uncovered(needed, have []registry.Purpose) []registry.Purpose {
 	return slices.DeleteFunc(slices.Clone(needed), func(n registry.Purpose) bool {
 		return slices.ContainsFunc(have, func(h registry.Purpose) bool {

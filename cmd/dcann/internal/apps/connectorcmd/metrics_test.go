@@ -57,7 +57,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		gathered := prometheus.NewRegistry()
 		gathered.MustRegister(metrics(c))
 
-		// after waits for d, and then expects the connector's warning and the value of its metric.
+		// The "after" function waits for d, and then checks the connector's warning and the value of its metric.
 		after := func(d time.Duration, warning, value string) {
 			t.Helper()
 			time.Sleep(d)

@@ -146,8 +146,8 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	}
 }
 
-// webhookOrigins returns the scheme and host of each application's webhook URL. The rest of a URL may be secret. known is false
-// if the "applications" setting is missing or invalid. That is not an error, so that the restore can go on.
+// webhookOrigins returns the scheme and host of each application's webhook URL. The rest of a URL may be secret. The "known"
+// result is false if the "applications" setting is missing or invalid. That is not an error, so that the restore can go on.
 func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	entries, err := r.applications.Entries()
 	if err != nil || len(entries) == 0 {
@@ -167,7 +167,7 @@ func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	return origins, true
 }
 
-// runTestRestore restores the backup into a database file in dir, ignoring the store setting, and verifies the rows.
+// runTestRestore restores the backup into a database file in dir, ignoring the "store" setting, and verifies the rows.
 func runTestRestore(ctx context.Context, dir string, backup *backups.Reader) (none backups.TestRestoreResult, err error) {
 	rows, err := openRows(ctx, "", dir)
 	if err != nil {

@@ -75,7 +75,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 func TestSharedStoreIsPutOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
 		name                string
-		lostOwn, lostOthers bool // the rollback goes behind this connector's latest backup, or the other connector's
+		lostOwn, lostOthers bool // whether the store is rolled back to before this connector's last backup, or the other's
 		isHeld              bool
 	}{
 		{name: "healthy"},

@@ -198,7 +198,7 @@ func (r *role) addApplication(e settings.YAMLEntry) error {
 	if len(secrets) == 2 {
 		a.SecondSecret = secrets[1]
 	}
-	a.Scopes = strings.Fields(strings.Join(a.Scopes, " ")) // OpenID Connect separates them with spaces
+	a.Scopes = strings.Fields(strings.Join(a.Scopes, " ")) // OpenID Connect separates scopes with spaces
 	r.settings.Applications = append(r.settings.Applications, a)
 	return nil
 }
