@@ -48,7 +48,7 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
 
-	// resolveAfter advances the clock, resolves a passport, and expects a result whose Stale flag equals stale.
+	// resolveAfter advances the clock, resolves a passport, and expects the result's Stale flag to have the given value.
 	resolveAfter := func(later time.Duration, stale bool) {
 		t.Helper()
 		r, err := resolve(later)
@@ -128,7 +128,7 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 
-	// Only the node serves the zone with the new key. The root host still has the old version.
+	// Only the node serves the zone with the new key. The zone's configured source still has the old version.
 	restore := fx.backup()
 	later := t.TempDir()
 	fx.rotateLog()

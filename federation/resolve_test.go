@@ -52,12 +52,12 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	// A suspension takes effect with the next refresh.
 	fx.setStatus(federation.Suspended)
 	fx.must(fx.follower.Refresh(t.Context()))
-	fx.wantError(errorOf(resolve(0)), resolver.Suspended, `by decision "2027/1": "a reason"`) // although it is cached
+	fx.wantError(errorOf(resolve(0)), resolver.Suspended, `by decision "2027/1": "a reason"`) // even with a cached result
 
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.follower.Refresh(t.Context()))
 
-	// The registry has logged a newer zone version than the resolver can fetch. Results are marked stale at first, and then
+	// The registry has logged a newer zone version than the resolver can fetch. At first the results are marked stale. Later, the
 	// lookups fail.
 	fx.setStatus(federation.Active)
 	fx.registry.AppendZoneVersion(fx.published().Version)

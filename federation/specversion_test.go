@@ -103,8 +103,8 @@ func TestRootOfNewerTUFVersionCannotBePinned(t *testing.T) {
 	fx.wantError(err, registry.Unverifiable, "upgrade dcann")
 }
 
-// An unsupported TUF version must not be reported as a damaged local copy. The operator would then move the copy away, and so
-// lose rollback protection.
+// An unsupported TUF version must not be reported as a damaged local copy. Such a report would make the operator move the copy
+// away, and so lose rollback protection.
 func TestNewerTUFVersionIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {

@@ -17,8 +17,8 @@
 //	suspicion    a rule violation that is not confirmed yet; it blocks all approvals meanwhile
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// New leaves are written first, then the file audited, and then the state. So after a crash the state can only be behind, and the
-// missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
+// New leaves are written first, then the file "audited", and then the state. So after a crash the state can only be behind, and
+// the missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
 //
 // Start reading at Auditor.AuditCheckpoint. mirror.go validates new leaves, and download.go fetches them. load.go opens or rebuilds the
 // state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored leaves, and
@@ -183,7 +183,7 @@ func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 
 	err := errs[0] // returned if every node has failed
 	for _, c := range all {
-		a.status.timelineNumber.Store(all[len(all)-1].Epoch) // from here on, Audit rejects checkpoints of older timelines
+		a.status.timelineNumber.Store(all[len(all)-1].Epoch) // from here on, AuditCheckpoint rejects older timelines
 		err = a.AuditCheckpoint(ctx, c.Note)
 		if f, found := errors.AsType[*MisbehaviourError](err); found && f.Final {
 			break
@@ -220,7 +220,7 @@ func (a *Auditor) AuditCheckpoint(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.status.timelineNumber.Load() { // otherwise a resent old checkpoint would reopen an ended log
+	if c.Epoch < a.status.timelineNumber.Load() { // a resent old checkpoint must not reopen an ended log
 		return errEnded(c.Origin)
 	}
 
@@ -253,7 +253,7 @@ func errEnded(origin string) error {
 	return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", origin)
 }
 
-// checkSeal checks that c ends in a seal whose time is close to receivedAt, when the auditor received c.
+// checkSeal checks that c ends in a seal whose time is close to receivedAt, the time at which the auditor received c.
 func (a *Auditor) checkSeal(m *mirror, c proof.Checkpoint, receivedAt time.Time) error {
 	sealed, err := m.finalSeal(c)
 	if err != nil {

@@ -64,7 +64,7 @@ func BenchmarkAudit(b *testing.B) {
 		c.run(upgraded, "upgrade from the baseline")
 	}
 
-	c.grow(min(passports/100, 1600)) // worst case: just too few leaves to trigger a flush
+	c.grow(min(passports/100, 1600)) // worst case: slightly fewer leaves than would trigger a flush
 	for _, p := range programs {
 		c.killAfterAudit(p)
 	}
@@ -115,7 +115,7 @@ func (c *benchCountry) publish() {
 	mustSucceed(os.WriteFile(c.trustFile, []byte("log "+c.VerifierKey()+"\nquorum none\n"), 0o600))
 }
 
-// restore starts a new log from backup. The new ledger has no map, so publish still works but grow does not.
+// restore starts a new log from a backup. The new ledger has no map, so c.publish still works afterwards, but c.grow does not.
 func (c *benchCountry) restore(backup rogue.Snapshot) {
 	c.Registry = c.RestoreFromBackup(c.Registry)
 	c.ledger = &ledger{timeline: c.TimelineNumber, leaves: slices.Clone(backup.Leaves)}

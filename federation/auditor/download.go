@@ -15,8 +15,8 @@ import (
 const batchLeaves = tileWidth * tileWidth
 
 // Numbers of concurrent tile requests. The first attempt uses manyFetchers, which fit into one HTTP/2 connection and fetch a
-// batch in four round trips. So many requests may time out on a slow link, or exceed a low rate limit. The missing tiles are then
-// fetched with fewFetchers.
+// batch in four round trips. With that many requests, some may time out on a slow link, or exceed a low rate limit. The missing
+// tiles are then fetched with fewFetchers.
 const (
 	manyFetchers = 64
 	fewFetchers  = 8
@@ -35,8 +35,8 @@ type batch struct {
 	end    proof.Prefix
 }
 
-// run sends the leaves, starting at index from, to batches in order. It fetches the next batch while the receiver validates the
-// previous one.
+// run sends the leaves to the channel in order, starting at the given index. It fetches the next batch while the receiver
+// validates the previous one.
 func (d download) run(ctx context.Context, from int64, batches chan<- batch) error {
 	hashes := d.node.Tiles(ctx, d.target)
 	for from < d.target.Size {
@@ -116,8 +116,9 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// reuse copies full tiles from the log stored before a restore, if they have the same hash in the target log. This saves most
-// downloads when the old state could not be rewound, because a restored registry's log begins with the leaves in its backup.
+// reuse copies full tiles from the log that was stored before a restore, if they have the same hash in the target log. It is
+// needed when the old state could not be rewound. It saves most downloads, because a restored registry's log begins with the
+// leaves in its backup.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)

@@ -69,8 +69,8 @@ func TestAuditFetchesTilesConcurrentlyOnHighLatencyLink(t *testing.T) {
 		view := r.Seal()
 		trust := rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey())))
 
-		// roundTrips audits a node that accepts at most capacity concurrent requests, and returns the number of round trips
-		// taken.
+		// roundTrips audits a node that accepts only the given number of concurrent requests, and returns the number of round
+		// trips taken.
 		roundTrips := func(capacity int32) int {
 			var running atomic.Int32
 			node := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

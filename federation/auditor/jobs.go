@@ -52,9 +52,9 @@ func errBusy(p Progress) error {
 		p.Audited, p.Size)
 }
 
-// withState loads the state of m and calls the work function. If that function suspects a rule violation or finds the state
-// damaged, withState rebuilds the state and retries. If the newest stored leaves are damaged, it repairs them and retries. If the
-// log has misbehaved, it stores the evidence and returns a MisbehaviourError.
+// withState loads the state of m and runs the callback. If the callback suspects a rule violation or finds the state damaged,
+// withState rebuilds the state and retries. If the newest stored leaves are damaged, withState repairs them and retries. If the
+// log has misbehaved, withState stores the evidence and returns a MisbehaviourError.
 func (a *Auditor) withState(long context.Context, m *mirror, work func() error) error {
 	rebuilt := false
 	repaired := false
@@ -118,7 +118,7 @@ func (a *Auditor) closeMirror(origin string) error {
 	return errors.Join(stateErr, fileErr)
 }
 
-// closeEndedLogs closes the mirrors of logs that a newer timeline has replaced. Audit rejects their checkpoints.
+// closeEndedLogs closes the mirrors of logs that a newer timeline has replaced. AuditCheckpoint rejects their checkpoints.
 func (a *Auditor) closeEndedLogs() {
 	for origin, m := range a.mirrors {
 		if m.hasEnded() {

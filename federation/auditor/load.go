@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// openMirror reads a log's audited and suspicion files, and opens its leaves file. It does not open the state database yet.
+// openMirror reads a log's files "audited" and "suspicion", and opens its file "leaves". It does not open the state database yet.
 func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	dir, err := witness.MakeLogDir(a.config.Data, origin)
 	if err != nil {
@@ -161,7 +161,7 @@ func (m *mirror) load(ctx context.Context) error {
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = m.state.DeleteState() // it may derive from the bad leaves; if Discard fails, the next load detects the damage
+		_ = m.state.DeleteState() // the state may derive from the bad leaves; on failure, the next load detects that
 		m.setActivity(0)
 		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
 			m.dir.FilePath(leavesFile), err))
@@ -231,7 +231,7 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	}
 
 	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
-		if m.hasEnded() { // anyone can trigger a replay of an ended log, which would delay the new log
+		if m.hasEnded() { // anyone can trigger this replay, and it would delay the new log's audit
 			return errEnded(m.target.Origin)
 		}
 		s, err := m.replay(leaves, false)
@@ -252,8 +252,8 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	return err
 }
 
-// openLog returns the right edge of the Merkle tree over the first size leaves, which the state must cover. The caller verifies
-// the root hash.
+// openLog returns the right edge of the Merkle tree with the given number of leaves. The state must cover those leaves. The
+// caller verifies the root hash.
 func (m *mirror) openLog(size int64) (merkle.Log, error) {
 	fullTiles := size / tileWidth
 	log, err := merkle.OpenLog(fullTiles*tileWidth, m.state)

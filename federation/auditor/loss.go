@@ -29,8 +29,8 @@ type LostEntries struct {
 	Entries map[registry.EntryType]int64
 }
 
-// FindLostEntries compares the audited log named origin with the same country's most recent earlier log in the data directory. It reads only
-// the leaves after their common prefix, and does not block audits.
+// FindLostEntries compares the audited log that has the given origin with the previous log of the same country in the data
+// directory. It reads only the leaves after their common prefix, and does not block audits.
 func (a *Auditor) FindLostEntries(ctx context.Context, origin string) (LostEntries, error) {
 	former, err := formerLog(a.config.Data, origin)
 	if err != nil || former.origin == "" {

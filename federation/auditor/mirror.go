@@ -32,7 +32,7 @@ type mirror struct {
 
 	file      vfs.File         // the leaves file; it may extend beyond the audited leaves
 	audited   proof.Prefix     // size and root of the audited leaves, as stored in auditedFile
-	target    proof.Checkpoint // the largest checkpoint seen; audited is a prefix of it
+	target    proof.Checkpoint // the largest checkpoint seen; it extends m.audited
 	former    storedLog        // the log before a restore; zero if there is none
 	suspicion *suspicion       // nil if there is none
 	failed    error            // once set, no more leaves are validated

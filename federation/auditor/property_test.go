@@ -307,8 +307,8 @@ func editState(dir string, edit func(db *pebble.DB, keys [][]byte)) {
 	mustSucceed(db.Close())
 }
 
-// alter calls the change function on a row's value, excluding the trailing checksum. With fixChecksum it recomputes the checksum,
-// so the row looks as if a bug had written it.
+// alter passes a row's value, without the trailing checksum, to a callback that modifies it. With fixChecksum, alter recomputes
+// the checksum, so the row looks as if a bug had written it.
 func alter(db *pebble.DB, key []byte, fixChecksum bool, change func(value []byte)) {
 	stored, closer, err := db.Get(key)
 	mustSucceed(err)

@@ -88,7 +88,7 @@ func (s source) recheckTile(ctx context.Context, m *mirror, index int64) error {
 	return m.replaceLeaves(index*tileWidth, leaves)
 }
 
-// replaceLeaves overwrites damaged leaves, starting at index first, and syncs the file.
+// replaceLeaves overwrites damaged leaves, starting at the given index, and syncs the file.
 func (m *mirror) replaceLeaves(first int64, leaves []merkle.Leaf) error {
 	writeErr := writeLeaves(m.file, first, leaves)
 	syncErr := m.file.Sync()
@@ -110,7 +110,7 @@ func (m *mirror) tileHash(index int64) (merkle.Hash, error) {
 	return hashIn(upper, index), nil
 }
 
-// fetchTile fetches a full tile of leaves that must have the hash want.
+// fetchTile fetches a full tile of leaves, and checks that it has the given hash.
 func (s source) fetchTile(ctx context.Context, m *mirror, index int64, want merkle.Hash) ([]merkle.Leaf, error) {
 	leaves, err := s.node.Leaves(ctx, m.target, index)
 	if err == nil && hashOfTile(leaves) != want {
@@ -122,7 +122,7 @@ func (s source) fetchTile(ctx context.Context, m *mirror, index int64, want merk
 	return leaves, nil
 }
 
-// errNotReplaced returns the error for a failed repair: the node did not serve correct leaves from index first onwards.
+// errNotReplaced returns the error for a failed repair: the node did not serve correct leaves from the given index onwards.
 func errNotReplaced(first int64, why error) error {
 	return errNotServed(fmt.Errorf("the log entries from %d on, whose stored copy is damaged: %w", first, why))
 }

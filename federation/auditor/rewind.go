@@ -40,7 +40,7 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	err := a.copyFormerState(m)
 	if err == nil {
 		err = s.rewind(ctx, m)
-		m.rewindFailed = isUnusable(err) // unlike the copy, a rewind is too expensive to retry
+		m.rewindFailed = isUnusable(err) // copying the state is cheap to retry, but rewinding it is not
 	}
 
 	if isUnusable(err) {
@@ -207,8 +207,8 @@ func (s source) copyLeaves(ctx context.Context, m *mirror, from *os.File, shared
 	return log, m.file.Sync()
 }
 
-// hasTileHash reports whether the wanted hash is among the level-1 hashes in pieces, which result from appending one full tile of
-// leaves.
+// hasTileHash reports whether the given hash is among the level-1 hashes in the tile segments. The segments result from appending
+// one full tile of leaves.
 func hasTileHash(pieces []merkle.TileSegment, want merkle.Hash) bool {
 	return slices.ContainsFunc(pieces, func(p merkle.TileSegment) bool { return p.Level == 1 && merkle.Hash(p.Hashes) == want })
 }

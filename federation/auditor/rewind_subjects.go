@@ -22,8 +22,9 @@ const passShare = 32
 
 var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need several passes in a test
 
-// removeLost rewinds the state to the shared prefix, given in log. Each subject that a lost leaf has touched is recomputed from
-// the shared leaves. If there are many such subjects, they are partitioned, and each partition takes one pass over the leaves.
+// removeLost rewinds the state to the shared prefix, which the last argument describes. Each subject that a lost leaf has touched
+// is recomputed from the shared leaves. If there are many such subjects, they are partitioned, and each partition takes one pass
+// over the leaves.
 func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
 	former := m.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
@@ -64,7 +65,7 @@ func (set subjectSet) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) 
 }
 
 // lostSubjects returns the subjects of the lost leaves, which follow the shared prefix in the former log. It includes only those
-// that the wanted function selects. Each subject is in its initial, empty state.
+// that the callback selects. Each subject is in its initial, empty state.
 func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.Head, wanted func(merkle.Key) bool) (subjectSet, error) {
 	set := subjectSet{}
 	log := shared
@@ -86,7 +87,8 @@ func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.He
 	return set, nil
 }
 
-// recompute replays the first size leaves, applying only those whose subject is in set, and returns the resulting audit position.
+// recompute replays the given number of leaves from the start of the log, and returns the resulting audit position. It applies
+// only the leaves whose subject is in the set.
 func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
 	country, _ := proof.SplitOrigin(m.target.Origin)
 	set[merkle.PolicyKey(string(country))] = new(subject) // audit.Position must list the policy's leaves

@@ -36,7 +36,7 @@ func (a *Auditor) catchUp(ctx, long context.Context, m *mirror, c proof.Checkpoi
 	})
 }
 
-// fromAnyNode calls try with one node after another, and stops at the first result that is not an Unavailable error.
+// fromAnyNode runs the callback with one node after another, and stops at the first result that is not an Unavailable error.
 func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err error) {
 	nodes := a.registry.Load().nodes
 	for range nodes {
@@ -129,9 +129,9 @@ func errNotServed(err error) error {
 		err)
 }
 
-// policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the
-// hash of a policy, so the content must be fetched separately. policies returns nil if the replay has all versions and
-// batch adds none. It also returns nil if the request fails, and the next batch then tries again.
+// policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the hash of
+// a policy, so the content must be fetched separately. The result is nil if all versions are already known, and the given batch
+// adds none. It is also nil if the request fails, and the next batch then tries again.
 func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []proof.Entry {
 	_, complete := m.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }

@@ -129,8 +129,7 @@ func (m *mirror) confirm(ctx context.Context) error {
 	return nil
 }
 
-// checkLeaves checks that the stored leaves between index "from" and the end of p lead to p.Root. Otherwise it returns
-// errBadLeaves.
+// checkLeaves returns errBadLeaves unless the stored leaves between index "from" and the end of p lead to p.Root.
 func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
 	log, err := m.openLog(from)
 	if err != nil {
@@ -192,8 +191,8 @@ func (a *Auditor) suspectedLogs() (origins []string, _ error) {
 	return origins, err
 }
 
-// auditsCountryOf reports whether the log named origin belongs to this Auditor's country. Auditors of other countries may share
-// the data directory.
+// auditsCountryOf reports whether the log with the given origin belongs to this Auditor's country. Auditors of other countries
+// may share the data directory.
 func (a *Auditor) auditsCountryOf(origin string) bool {
 	country, _ := proof.SplitOrigin(origin)
 	return slices.ContainsFunc(a.registry.Load().trust.Logs(), func(log proof.Log) bool { return log.Country == country })

@@ -18,8 +18,8 @@ import (
 // rebuilt.
 const maxTailLeaves = 4 * batchLeaves
 
-// errBadTail means that the newest leaves, combined with the state's hashes, do not produce the audited root. Either may be
-// damaged.
+// errBadTail means that the newest leaves, combined with the state's hashes, do not produce the audited root. Either the leaves
+// or the state may be damaged.
 var errBadTail = cause.FileDamaged.Attach(
 	errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
 

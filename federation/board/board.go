@@ -57,7 +57,7 @@ func FromZone(z *federation.Zone) *Board {
 
 var memberName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,63}$`)
 
-// check validates the threshold, the names and the keys. The test parameter is true for the board of a test network.
+// check validates the threshold, the names and the keys. Its argument says whether the board belongs to a test network.
 func (b *Board) check(test bool) error {
 	// If half of the members were enough, two groups could sign two different zones. If all were needed, one lost key
 	// would make it impossible to sign again.

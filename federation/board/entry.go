@@ -71,8 +71,8 @@ func (e CountryChangeRequest) Merge(versions []PublishedVersion) (merged federat
 	return merged, e.notes(merged, kept), nil
 }
 
-// Overwrite replaces the published country, which may be nil, with the entry, and returns the result. Unlike Merge, it inherits
-// only the required fields Operator, Contact and Accreditation, if the entry omits them.
+// Overwrite replaces the published country, which may be nil, with the entry, and returns the result. Unlike in Merge, omitted
+// fields do not keep their published values, except for the required ones: Operator, Contact and Accreditation.
 func (e CountryChangeRequest) Overwrite(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
@@ -156,9 +156,9 @@ func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federatio
 }
 
 // supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. They do if the old key is not among
-// them, and entered the zone before any of them that belongs to the same log. DropKeys can miss such a key, because an earlier
-// policy without checkpoint keys allowed all keys. A key that entered the zone after the policy's keys is kept, because it is the
-// next key of a rotation.
+// them, and the zone listed it before any of the policy's keys for the same log. A key that the zone listed later is kept,
+// because it is the next key of a rotation. DropKeys alone can miss an old key: an earlier policy may have named no checkpoint
+// keys, and so allowed them all.
 func (e CountryChangeRequest) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {

@@ -77,8 +77,8 @@ func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federati
 	return &CountryChangeRequestBuilder{env: env, dir: dir, voter: voter}, nil
 }
 
-// warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen because a removed node's
-// stale configuration still lists the node as a voter.
+// warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen if one of them is a
+// removed node, whose outdated configuration still lists it as a voter.
 func warnOfOtherCheckpointKeys(env CountryChangeRequestEnv, voter NodeConfig, nodes []NodeConfig) {
 	for _, n := range nodes {
 		if !n.ListedAsVoter || n.CheckpointKey == voter.CheckpointKey {

@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// endpoint returns the node's public URL. If the node listens on all addresses, the host is taken from its peer address. With
-// TLS, it prefers a host that the node's certificate covers, if the certificate file is on this machine.
+// endpoint returns the node's public URL. If the node listens on all addresses, the host is taken from its peer address. If the
+// node uses TLS and its certificate file is on this machine, a host that the certificate covers is preferred.
 func (n NodeConfig) endpoint() string {
 	host, port, _ := net.SplitHostPort(n.HTTP) // both addresses were validated
 	peer, _, _ := net.SplitHostPort(n.Address)
@@ -80,8 +80,8 @@ func (a endpointAnswer) unconfirmedError() error {
 	return registry.Errorf(registry.Unavailable, "%s cannot confirm that its log is still in use: %v", a.url, a.unconfirmed)
 }
 
-// QueryEndpoints asks each endpoint which registry and log it serves. If it is not called, the entry gets the registry's first
-// log and the keys of its first policy.
+// QueryEndpoints asks each endpoint which registry and log it serves. Without a call to QueryEndpoints, the entry gets the
+// registry's first log and the keys of its first policy.
 func (c *CountryChangeRequestBuilder) QueryEndpoints(ctx context.Context, urls []string) (err error) {
 	c.answers, err = askEndpoints(ctx, c.env, urls)
 	return err

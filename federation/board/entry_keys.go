@@ -109,7 +109,7 @@ func addSuccessorKeys(ctx context.Context, env CountryChangeRequestEnv, entry *C
 		return timeline, nil
 	}
 
-	// If the entry named this key as a successor, the key could replace the policy even after being withdrawn.
+	// Do not name the key as a successor again. That would let the key replace the policy even after being withdrawn.
 	env.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
 		"name the previous operator's keys with --drop-key", key)
 	err = addPolicyKeys(ctx, env, entry, root, timeline, answers)
@@ -117,7 +117,8 @@ func addSuccessorKeys(ctx context.Context, env CountryChangeRequestEnv, entry *C
 }
 
 // hasTakenOver reports whether this operator has already taken over: its host is in an earlier log's origin, or it has signed a
-// policy. That the policy lists its key is not enough, because the previous operator may have listed the key as a spare.
+// policy. Finding the operator's key in the policy is not enough, because the previous operator may have listed that key as a
+// spare.
 func hasTakenOver(ctx context.Context, env CountryChangeRequestEnv, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }

@@ -26,7 +26,7 @@ type acceptedPolicy struct {
 // policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	first   *registry.Policy // nil after a takeover; the chain then starts at the first policy that one of the operator's own keys signed
+	first   *registry.Policy // nil after a takeover, when the chain starts at the first policy signed by one of the operator's keys
 	own     []jws.Multikey   // the keys in the cluster's directory
 }
 
@@ -55,9 +55,9 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 }
 
 // addPolicyKeys sets the entry's accreditation keys to those of the registry's current policy, and drops the keys that only
-// earlier policies listed. If it cannot verify the current policy, the country keeps its keys in the root zone. It relies only on
-// a chain of signed policies, so that an attacker who controls one node cannot add a key to the root zone, or break all lookups
-// by removing one.
+// earlier policies listed. If the current policy cannot be verified, the country keeps its keys in the root zone. addPolicyKeys
+// trusts only a chain of signed policies. An attacker who controls one node therefore cannot add a key to the root zone, or break
+// all lookups by removing one.
 func addPolicyKeys(ctx context.Context, env CountryChangeRequestEnv, entry *CountryChangeRequest, root policyRoot, timeline uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
@@ -230,7 +230,8 @@ func fetchPolicies(ctx context.Context, env CountryChangeRequestEnv, url string,
 	}
 	defer c.Close()
 
-	// First wait for the newest policy to be published. That fails without a leader, so retry without waiting.
+	// First wait for the newest policy to be published. The wait fails if there is no leader. In that case, retry without
+	// waiting.
 	subject := merkle.PolicyKey(string(country))
 	b, err := c.SubjectBundle(ctx, subject, true)
 	if err != nil || b.Policy == nil {

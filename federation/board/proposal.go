@@ -91,8 +91,8 @@ func encode(v any) ([]byte, error) {
 // SetCountry adds a country, or replaces its entry. The Status and History of c are ignored: an existing country keeps its own,
 // and a new one becomes active, with the time, reason and decision of the given Period.
 //
-// c.Logs are the signing keys of the country's transparency log. Each new key is recorded with why.Decision, the reference to the
-// board's decision. Existing keys that c does not list stay in the entry, marked as ended.
+// c.Logs are the signing keys of the country's transparency log. Each new key is recorded with the Period's Decision, the
+// reference to the board's decision. Existing keys that c does not list stay in the entry, marked as ended.
 //
 // If c has no accreditation keys, an existing country keeps its own.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {

@@ -98,8 +98,8 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 }
 
 // keepPublished prevents changes to files that an interrupted Publish has already written to d, because clients may have fetched
-// them. If such a file has the same signed content as the new one, perhaps with other members' signatures, its text replaces the
-// new text in the files slice. If the content differs, the error's kind is Conflict.
+// them. If such a file has the same signed content as the new one, keepPublished puts the old text into the given slice, even if
+// other members signed it. If the content differs, the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)

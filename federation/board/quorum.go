@@ -54,7 +54,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		}
 	}
 
-	// After a country leaves, the quorum may require all remaining witnesses.
+	// Warn if the quorum requires all witnesses, which can happen after a country leaves.
 	if majority := mostWitnesses/2 + 1; cs.Quorum.Witnesses == mostWitnesses && majority < mostWitnesses {
 		s.add("WARNING: the quorum needs all %d witnesses of a country, so nothing new is proved while one is down: "+
 			"propose --need-witnesses %d", mostWitnesses, majority)
@@ -68,8 +68,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			"propose --need-auditors %d once all of them cosign", cs.Quorum.Auditors, len(cs.Auditors), majority)
 	}
 
-	// After an auditor is replaced, the quorum may require all auditors: the board raises the quorum when it adds a fourth
-	// auditor, and then removes the old auditor.
+	// Warn if the quorum requires all auditors. That can happen when an auditor is replaced: the board adds a fourth auditor and
+	// raises the quorum, and later removes the old auditor without lowering the quorum.
 	if majority > 0 && cs.Quorum.Auditors == len(cs.Auditors) {
 		s.add("WARNING: the quorum needs all %d auditors, so nothing new is proved while one is down: propose --need-auditors %d",
 			len(cs.Auditors), majority)

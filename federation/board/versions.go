@@ -21,9 +21,9 @@ type PublishedVersion struct {
 	Proposed  time.Time
 }
 
-// ReadPublishedVersions returns the history of the zone in d, newest first, starting with the current zone (base). It stops at the first
-// version that d lacks, as after the loss of the keeper's server. The earlier versions are not verified, so they may be used only
-// to reject a change, or to retire a key that the country's policy does not allow.
+// ReadPublishedVersions returns the history of the zone in d, newest first, starting with the current zone (base). It stops at
+// the first version that is missing from d, as can happen after the keeper's server is lost. The earlier versions are not
+// verified, so they may be used only to reject a change, or to retire a key that the country's policy does not allow.
 func ReadPublishedVersions(d federation.Dir, base *federation.Zone) ([]PublishedVersion, error) {
 	all := []PublishedVersion{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
 	for number := base.Version.Targets.Version - 1; number > 0; number-- {

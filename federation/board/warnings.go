@@ -23,8 +23,8 @@ func (p *Proposal) Warnings(base *federation.Zone) []string {
 }
 
 // accreditationWarnings returns a warning for each accreditation key that the proposal removes. Clients reject a country whose
-// policy still lists such a key, and a board that signs offline cannot check the policy. It also warns about each key that is
-// added together with a new log, because a restore may have lost that key's withdrawal.
+// policy still lists such a key, and a board that signs offline cannot check the policy. There is also a warning for each key
+// that is added together with a new log, because a restore may have lost that key's withdrawal.
 func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	if base == nil {
 		return nil
@@ -54,9 +54,11 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 }
 
 // changesOperator reports whether the changed entry hands the country to a new operator, who cannot replace the policy until the
-// zone has changed. It does if a log names a Successor key, unless that key was already a successor, or is already an
-// accreditation key and the log's host is unchanged. The host matters because the previous operator may have listed the new
-// operator's key as a spare.
+// zone has changed. A log that names a Successor key is such a handover, except in two cases:
+//
+//   - The key was already a successor.
+//   - The key is already an accreditation key, and the log's host is unchanged. The host matters because the previous operator
+//     may have listed the new operator's key as a spare.
 func changesOperator(before, after *federation.Country) bool {
 	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool {
 		wasSuccessor := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return old.Successor == l.Successor })

@@ -81,8 +81,8 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
 }
 
-// recordLogs records that the witness cosigns the logs in trust, whose directories must already exist. It writes the marker file
-// if any log belongs to a non-test country.
+// recordLogs records that the witness cosigns the logs in the given trust file. Their directories must already exist. It writes
+// the marker file if any log belongs to a non-test country.
 func (p *cosigning) recordLogs(trust *proof.Trust) {
 	p.watched.setLogs(trust)
 	if p.Cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {
@@ -90,7 +90,8 @@ func (p *cosigning) recordLogs(trust *proof.Trust) {
 	}
 }
 
-// followTrust calls the use function whenever the trust file changes, until ctx ends, so that a key rotation needs no restart.
+// followTrust runs the callback whenever the trust file changes, so that a key rotation needs no restart. It returns when ctx
+// ends.
 func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) error) {
 	timeutil.RunPeriodically(ctx, time.Second, func() {
 		trust := p.TrustFile.Value()

@@ -33,11 +33,11 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	p := &cosigning{Env: env.Env}
 	p.watched.isAuditor = true
 
-	var all sync.Map // *Audit by country
+	var all sync.Map // *AuditRunner by country
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
-		a, _ := all.Load(country) // assign stores a country before returning its logs
+		a, _ := all.Load(country) // the assignment has stored every country whose logs it returned
 		return a.(*AuditRunner).auditor.AuditCheckpoint(ctx, signed)
 	}
 
@@ -92,7 +92,7 @@ type zoneWitness struct {
 	assign   assignment
 	assigned atomic.Pointer[federation.Zone] // the zone in effect; nil until the first one is applied
 	unused   atomic.Bool                     // the zone unexpectedly assigns no logs to this key
-	work     sync.WaitGroup                  // goroutines started by assign
+	work     sync.WaitGroup                  // goroutines started by the assignment
 }
 
 // underZone opens a witness whose logs come from the root zone. The server stops with an error if a zone cannot be applied.

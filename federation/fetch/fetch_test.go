@@ -15,7 +15,7 @@ import (
 	"code.dny.dev/ssrf"
 )
 
-// serveDNSAnswer acts as a DNS server over TCP: it answers one query on c with an A record for a.
+// serveDNSAnswer acts as a DNS server over TCP: it answers one query on c with an A record that holds the given address.
 func serveDNSAnswer(c net.Conn, a netip.Addr) {
 	defer c.Close()
 	m := make([]byte, 512)

@@ -48,9 +48,9 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 
 // dialThrough connects to address through the proxy.
 //
-// It resolves the host name itself, and gives the proxy only an IP address that it has checked. If the proxy resolved
-// the name, it could get a different answer and connect to its own private network. With byName, the user has accepted
-// that the proxy is responsible for this check.
+// It resolves the host name itself, checks the IP address, and gives the proxy only that address. A proxy that resolved the name
+// could get a different answer, and connect to its own private network. With byName, the user has accepted that the proxy is
+// responsible for this check.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	done := outbound.SetTimeoutCause(ctx, outbound.ErrProxyTimeout)
 	defer done()
@@ -148,10 +148,10 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	return conn, nil
 }
 
-// connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. The user parameter holds the proxy's credentials, or
-// is nil.
+// connect sends a CONNECT request (RFC 9110, 9.3.6) with the given proxy credentials, which may be nil, and reads the response.
 func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target string) error {
-	// Authorize turns the URL's credentials into an Authorization header, but a proxy expects them in Proxy-Authorization.
+	// SetBasicAuthFromURL turns the URL's credentials into an Authorization header, but a proxy expects them in
+	// Proxy-Authorization.
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
 	outbound.SetBasicAuthFromURL(req)
 	req.Header = http.Header{"Proxy-Authorization": req.Header["Authorization"]}
@@ -159,7 +159,8 @@ func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target stri
 		return err
 	}
 
-	// The buffered reader cannot consume tunnelled data, because in TLS the client sends first.
+	// The buffered reader cannot read past the response into tunnelled data, because a TLS server sends nothing before the client
+	// does.
 	const maxResponseBytes = 64 << 10
 	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxResponseBytes)), req)
 	if err != nil {

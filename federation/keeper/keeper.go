@@ -62,8 +62,8 @@ const (
 	lookEvery = 5 * time.Second // how often to check Dir for changes, and to retry after a failure
 )
 
-// Open signs the zone once, and returns the keeper's server. It fails if Env.Key is not the zone's online key, or if it lacks
-// permission to write a directory. After other errors, the server retries.
+// Open signs the zone once, and returns the keeper's server. It fails if Env.Key is not the zone's online key, or if the keeper
+// has no permission to write to one of its directories. After other errors, the server retries.
 func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 	k := &keeper{Env: env}
 	copied := federation.Dir(ZoneCopyDir(k.Data))

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// If a keeper is rebuilt from an old copy of its directory, it lacks the board's later changes. It has also lost its private copy
-// of the zone, which would reveal the rollback. Clients would reject the files that it signs. Every registry node serves its own
-// copy of the zone, so the keeper fetches a newer zone from the nodes.
+// A keeper that is rebuilt from an old copy of its directory lacks the board's later changes, so clients would reject the files
+// that it signs. It cannot detect the rollback itself, because its private copy of the zone is lost too. Every registry node
+// serves its own copy of the zone, so the keeper fetches a newer zone from the nodes.
 
 // maxEndpointsAsked limits how many endpoints are queried at a time. Nearly all nodes have the newest zone, so a small random
 // sample is enough.

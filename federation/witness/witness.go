@@ -9,8 +9,8 @@
 //	fork.evidence   two checkpoints that contradict each other, for package audit
 //	unproved        the last checkpoint submitted with an invalid proof, and the checkpoint that it claimed to extend
 //
-// A witness that loses these files cosigns any history that it is shown next. So never restore an older copy: start
-// again with a new key. Start reading at Witness.AddCheckpoint; http.go has the HTTP API.
+// A witness that loses these files cosigns any history that it is shown next, and an older copy can let it cosign a fork too.
+// Instead of restoring one, start again with a new key. Start reading at Witness.AddCheckpoint; http.go has the HTTP API.
 package witness
 
 import (
@@ -79,9 +79,9 @@ type logState struct {
 
 const checkpointFile = "checkpoint"
 
-// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Without that, monitors,
-// which read the stored checkpoint, would mistake an idle log for a stale one. It is not stored on every request, because anybody
-// can replay a checkpoint.
+// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Monitors read the stored
+// checkpoint, so without a refresh they would mistake an idle log for a stale one. The witness does not store the checkpoint on
+// every request, because anybody can replay a request.
 const refreshInterval = 10 * time.Minute
 
 // Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
@@ -152,8 +152,8 @@ func (w *Witness) readCheckpoint(path, origin string) (*proof.Checkpoint, error)
 	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
 }
 
-// errNotCosigned returns the error for a stored checkpoint that lacks this witness's cosignature. An auditor is advised to delete
-// the file, which is safe because it also compares each checkpoint with its own copy of the log.
+// errNotCosigned returns the error for a stored checkpoint that lacks this witness's cosignature. For an auditor, the error
+// advises deleting the file. That is safe, because an auditor also compares each checkpoint with its own copy of the log.
 func (w *Witness) errNotCosigned(path, origin string) error {
 	if w.config.Approve == nil {
 		return registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this witness's key "+
@@ -207,8 +207,8 @@ func (w *Witness) AddCheckpoint(ctx context.Context, a wire.AddCheckpoint) (stri
 	return line, nil
 }
 
-// checkConsistency checks that c extends the last checkpoint. It runs the checks of C2SP tlog-witness in the specified order.
-// a.Old is the size that the log believes the last checkpoint to have, and a.ConsistencyProof leads from that size to c.
+// checkConsistency checks that c extends the last checkpoint. It runs the checks of C2SP tlog-witness, in that specification's
+// order. a.Old is the size that the log believes the last checkpoint to have, and a.ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:

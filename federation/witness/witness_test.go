@@ -65,8 +65,9 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 	return out
 }
 
-// In each case, the witness has already cosigned one checkpoint (named first), and receives one more request. WitnessRequest(n)
-// builds a request with a consistency proof from the old size n. A rejected request must leave the stored checkpoint unchanged.
+// In each case, the witness has already cosigned one checkpoint (the variable "first"), and receives one more request.
+// WitnessRequest(n) builds a request with a consistency proof from the old size n. A rejected request must leave the stored
+// checkpoint unchanged.
 func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// serve starts an in-memory server that accepts connections only after startsIn, and returns a client for it.
+// serve starts an in-memory server that accepts connections only after the given delay, and returns a client for it.
 func serve(t *testing.T, startsIn time.Duration, handler http.Handler) Client {
 	starts := time.Now().Add(startsIn)
 	dial := outbound.Dial

@@ -71,7 +71,8 @@ func sourceWith(result Result, copyTo func(io.Writer) error) BackupSource {
 	}
 }
 
-// recordFiles gives from an in-memory manifest. As on a real node, a full backup and a change file may be recorded concurrently.
+// recordFiles adds an in-memory manifest to the given source. As on a real node, a full backup and a change file may be recorded
+// concurrently.
 func recordFiles(from *ChangeSource) {
 	var mu sync.Mutex
 	sizes := lastbackup.FileSizes{}
@@ -123,8 +124,8 @@ func readBack(t *testing.T, backup []byte, identity age.Identity) ([]byte, error
 }
 
 // --keep N keeps the newest N good backups, and a bad backup never causes a good one to be deleted. Each case makes a backup on
-// day 5. The before and after fields list the backups in the directory by day. A backup that is not good also shows its
-// condition.
+// day 5. The fields "before" and "after" list the backups in the directory by day. For a backup that is not good, they also give
+// its condition.
 func TestRetentionKeepsNewestGoodBackups(t *testing.T) {
 	// pathsOf converts a list of days and conditions into paths, and adds unrelated files that retention must not touch.
 	pathsOf := func(dir, days string) (paths []string) {

@@ -151,7 +151,8 @@ func (u *upload) commit(name string) error {
 		return err
 	}
 
-	// The service may need minutes to join the parts. If its response is lost, the retry finds no upload, but the object exists.
+	// The service may need minutes to join the parts. If its response is lost, a retry fails because the upload is gone, even
+	// though the object has been stored.
 	err := u.request(stallLimit, func(ctx context.Context, _ func()) error { return u.multipart.Complete(ctx) })
 	if err != nil && !u.isStored(err) {
 		return err
@@ -187,7 +188,7 @@ func (u *upload) request(limit time.Duration, do func(_ context.Context, alive f
 	return u.bucket.explain("PutObject", u.name, err)
 }
 
-// partOf returns a request body that calls alive on every read.
+// partOf returns a request body that runs the given callback on every read.
 func partOf(data []byte, alive func()) s3.Part {
 	sum := md5.Sum(data)
 	return s3.Part{

@@ -48,7 +48,7 @@ func (s series) changesName(now time.Time, timeline string, r Range, encrypted b
 	return name
 }
 
-// readChanges lists the series' change files in one timeline that are dated at or after since.
+// readChanges lists the series' change files in one timeline, omitting those dated before the given time.
 func (s series) readChanges(ctx context.Context, timeline string, since time.Time) ([]ChangeFile, error) {
 	files, err := s.store.list(ctx, s.changesPrefix(), s.changesPrefix()+since.UTC().Format(timeLayout))
 	return slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Series != s.name || f.Timeline != timeline }), err

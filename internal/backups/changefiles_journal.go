@@ -11,9 +11,10 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// This file names and parses the change files of a gate's revocation journal. That is done here because they share a destination
-// with backups, and belong to a timeline. Package gatebackups writes, reads and expires them. The server cannot decrypt a change
-// file, so its name carries everything that a later run needs. The format is in apps/gate/DESIGN.md, "Copies of the journal".
+// This file names and parses the change files of a gate's revocation journal. The code is in this package because those files
+// share a destination with backups, and belong to a timeline. Package gatebackups writes, reads and expires them. The server
+// cannot decrypt a change file, so the file's name carries everything that a later run needs. The format is in
+// apps/gate/DESIGN.md, "Copies of the journal".
 
 // JournalPosition identifies a point in a gate's revocation journal. Entries contain random IDs and exact times, so a journal
 // that was rolled back and has grown again has a different digest at the same offset.
@@ -34,7 +35,7 @@ type JournalOrigin struct {
 type JournalChangeFile struct {
 	File
 	JournalOrigin
-	Time     time.Time       // the journal had nothing after End at this time
+	Time     time.Time       // at this time, the journal ended at End
 	Whole    bool            // it starts at the journal's first byte instead of at Previous
 	Previous JournalPosition // the end of the previous change file; zero if there is none
 	End      JournalPosition
@@ -90,7 +91,8 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 }
 
 // NewestFilePerJournalBranch returns the last change file on each branch of a journal. A journal branches when it is rolled back.
-// Old branches still matter: if the database was rolled back with the journal, their entries are missing from later backups too.
+// Old branches still matter: if the database was rolled back with the journal, later backups also lack the entries of an old
+// branch.
 func NewestFilePerJournalBranch(changes []JournalChangeFile) (tips []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
 	for _, p := range changes {

@@ -40,8 +40,8 @@ func (e *encoder) Write(p []byte) (int, error) {
 }
 
 // finish completes the file. copyErr is the result of writing its content. If the file is incomplete, finish returns the root
-// cause. It writes age's final chunk only after a successful copy, so age rejects the output of a failed backup, even if that
-// went to a pipe.
+// cause. It writes age's final chunk only after a successful copy. Decrypting a failed backup therefore fails, even if the output
+// went to a pipe and could not be removed.
 func (e *encoder) finish(copyErr error) error {
 	if copyErr == nil && e.cipher != nil {
 		copyErr = e.cipher.Close()
@@ -60,7 +60,7 @@ func (e *encoder) finish(copyErr error) error {
 // size returns the number of bytes written to the destination.
 func (e *encoder) size() int64 { return e.out.size }
 
-// trackingWriter counts the bytes written to next, and fails all writes after the first error.
+// trackingWriter counts the bytes written to the underlying writer, and fails all writes after the first error.
 type trackingWriter struct {
 	next io.Writer
 	size int64

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file removes the files that have expired under --keep. Old files hold data that holders have since erased. A failed
-// removal is only a warning, so that it never fails a backup.
+// This file removes the files that have expired under --keep. Removing them matters, because old files hold data that holders
+// have since erased. A failed removal is only a warning, so that it never fails a backup.
 
 // maxFailedRemovals is the number of failed removals after which a run gives up. A bucket that rejects this many would reject
 // thousands.
@@ -163,8 +163,8 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn considers only the backups from the node that made the newest one. It returns the oldest that change files can build
-// on, and the number of good ones.
+// oldestOwn looks at the backups of the node that made the newest backup. It returns the oldest of them that change files can
+// build on, and the number of good backups among them.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
 	for _, b := range slices.Backward(backups) {

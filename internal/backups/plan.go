@@ -174,8 +174,8 @@ func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
 	return lowest
 }
 
-// warnOfRollback warns if the node that made the chosen backup later made a backup with fewer entries. That suggests a rollback,
-// although a wrong clock looks the same.
+// warnOfRollback warns if the chosen backup has more entries than a later backup from the same node. That suggests a rollback,
+// although a wrong clock has the same effect.
 func (p *Plan) warnOfRollback() {
 	best := p.Backups[0]
 	for _, b := range p.Backups {

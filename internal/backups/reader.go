@@ -73,7 +73,7 @@ func isArmored(start []byte) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(start), []byte(armor.Header))
 }
 
-// IsAgeEncrypted reports whether start is the beginning of an age file, binary or armoured.
+// IsAgeEncrypted reports whether the given bytes are the beginning of an age file, binary or armoured.
 func IsAgeEncrypted(start []byte) bool {
 	return bytes.HasPrefix(start, []byte(ageIntro)) || isArmored(start)
 }
@@ -126,8 +126,8 @@ func (r *Reader) describe(err error) error {
 	return cmp.Or(r.failure, fmt.Errorf("%w: use another copy (%v)", ErrDamaged, err))
 }
 
-// Cause returns the read error behind a parser's error, or err if no read failed. A parser that receives no bytes would
-// otherwise report that the file is not a backup.
+// Cause returns the read error behind a parser's error, or err if no read failed. The parser's own error would mislead: if it
+// receives no bytes, it reports that the file is not a backup.
 func (r *Reader) Cause(err error) error {
 	if err != nil && r.failure != nil {
 		return r.failure

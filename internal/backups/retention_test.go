@@ -29,8 +29,8 @@ type machine struct {
 
 func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 
-// backUp makes a backup, and returns its path and the command's messages. It calls the meanwhile function during the copy. If
-// that function returns an error, the backup fails.
+// backUp makes a backup, and returns its path and the command's messages. It runs the callback during the copy. If the callback
+// returns an error, the backup fails.
 func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
@@ -49,7 +49,7 @@ func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() erro
 
 func (m *machine) mustBackUp(keep int) (messages string) {
 	m.t.Helper()
-	m.offset += time.Second // otherwise the backup would sleep until an unused second
+	m.offset += time.Second // so that the backup need not sleep until an unused second
 
 	_, messages, err := m.backUp(keep, Good, func() error { return nil })
 	check(m.t, err)
@@ -133,8 +133,8 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-// mayExpire reports whether retention may remove file. A timeline's last good backup must stay. The exception is a wrong clock,
-// which can make --keep or more older good backups look newer.
+// mayExpire reports whether retention may remove file. A timeline's last good backup must stay, unless a wrong clock has given
+// later dates to at least --keep older good backups.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
 	for other, timeline := range n.owners {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// runDaily runs a schedule with --every 24h for the duration span, in virtual time. It returns each backup's start time, relative
-// to the start of the run. The schedule calls backUp whenever a backup is due, and backUp can call store to save a backup file.
+// runDaily runs a schedule with --every 24h for the given duration, in virtual time. It returns each backup's start time,
+// relative to the start of the run. The schedule calls backUp whenever a backup is due, and passes it a function that saves a
+// backup file.
 func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store func() error) error) (began []time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()

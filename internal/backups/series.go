@@ -45,7 +45,8 @@ func RegistrySeriesName[C ~string](country C, node string) string {
 	return "registry-" + string(country) + "-" + node
 }
 
-// SeriesHeader is the response header in which a gate or a connector sends its series name. It fills Stream.Expected.Series.
+// SeriesHeader is the response header in which a gate or a connector sends its series name. It fills
+// BackupStream.Expected.Series.
 const SeriesHeader = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"
@@ -79,7 +80,7 @@ type Backup struct {
 	hasCompanion bool // the condition comes from the suffix of a companion file, not from this file's name
 }
 
-// isBehind reports whether b is dated after earlier but has a lower Raft index, as after a rollback.
+// isBehind reports whether b is dated after the other backup but has a lower Raft index, as after a rollback.
 func (b Backup) isBehind(earlier Backup) bool {
 	return 0 < b.Index && b.Index < earlier.Index && b.Time.After(earlier.Time)
 }

@@ -113,7 +113,7 @@ func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
 	})
 }
 
-// A starting server does not need backup-dir, and nor does a restore from another location. So they must not wait long if it
+// Neither a starting server nor a restore from another location needs backup-dir, so they must not wait long if that directory
 // hangs.
 func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()

@@ -54,8 +54,8 @@ func ListFileNames(ctx context.Context, env Env, location, prefix string) (names
 }
 
 // ListNodeFileNames is like ListFileNames, but lists one node's backups and change files. name is the node's series; if it is
-// empty, all files are listed. Change files older than since may be omitted, because listing them in a bucket would take too
-// long.
+// empty, all files are listed. Change files from before the given time may be omitted, because listing them in a bucket would
+// take too long.
 func ListNodeFileNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
 	if name == "" {
 		return ListFileNames(ctx, env, location, "")

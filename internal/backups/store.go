@@ -16,8 +16,7 @@ type store interface {
 	// path returns the path or URL of a file, or that of the store for an empty name.
 	path(name string) string
 
-	// list returns, in name order, the files whose names start with prefix. It skips names up to and including the after
-	// argument.
+	// list returns, in name order, the files whose names start with prefix and sort later than the last argument.
 	list(ctx context.Context, prefix, after string) ([]File, error)
 
 	// listOriginals is like list, but for a restore. It returns each file's first version, if the store keeps old versions.
@@ -25,14 +24,14 @@ type store interface {
 
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
-	// create starts a new file. An upload to a bucket needs a large file's name before the file is complete, so it uses
-	// earlyName. In a directory, kind is the prefix of the temporary name. expected estimates the file's size, or is 0.
+	// create starts a new file. A bucket needs a large file's name before the file is complete, and uses earlyName for that. A
+	// directory uses kind as the prefix of the temporary name. The last argument is an estimate of the file's size, or 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove deletes a file. It returns nil if the file does not exist.
 	remove(ctx context.Context, name string) error
 
-	// hasRoom reports whether size more bytes fit. It returns true if the free space is unknown.
+	// hasRoom reports whether the store has room for the given number of bytes. It returns true if the free space is unknown.
 	hasRoom(ctx context.Context, size int64) bool
 
 	close()

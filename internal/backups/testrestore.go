@@ -108,7 +108,8 @@ func (r *TestRestore) runIn(ctx context.Context, dir string, restore restoreFunc
 	return found.Problem
 }
 
-// checkSpace fails if the disk is nearly full. The production server may share it, and would stop accepting writes.
+// checkSpace fails if the disk is nearly full. The production server may share the disk, and would stop accepting writes if the
+// disk filled up.
 func (r *TestRestore) checkSpace(dir string) error {
 	if free, err := r.free(dir); err == nil && free < DefaultMinFreeBytes {
 		return fmt.Errorf("the disk of %s is too full for the test restore, which leaves %s free for running servers: use another disk",
@@ -117,8 +118,8 @@ func (r *TestRestore) checkSpace(dir string) error {
 	return nil
 }
 
-// watchSpace polls checkSpace, and returns a context that is cancelled when it fails. stop ends the polling, and returns that
-// error.
+// watchSpace polls checkSpace, and returns a context that is cancelled when a check fails. The returned function ends the
+// polling, and returns that check's error.
 func (r *TestRestore) watchSpace(parent context.Context, dir string) (_ context.Context, stop func() error) {
 	ctx, cancel := context.WithCancel(parent)
 	var full error

@@ -120,8 +120,8 @@ func gaugeOf(value bool) int {
 	return 0
 }
 
-// WriteMetrics writes the outcome of the whole command to --metrics-file, and returns outcome. It writes nothing if the test
-// restore was interrupted.
+// WriteMetrics writes the outcome of the whole command to --metrics-file, and returns the error that it was given. It writes
+// nothing if the test restore was interrupted.
 func (r *TestRestore) WriteMetrics(ctx context.Context, server string, outcome error) error {
 	if r.MetricsFile == "" || !r.Unattended || ctx.Err() != nil {
 		return outcome

@@ -94,9 +94,9 @@ func Of(err error) Cause {
 	return attached.MoreSpecific(ofSystem(err))
 }
 
-// FromRemoteCode converts a cause code received from another server into an error. It returns nil for a code that this release does not
-// know. Of reports a remote cause like any other, but IsLocalOSError is false for it, because the other server's disk error says
-// nothing about this machine's disk.
+// FromRemoteCode converts a cause code received from another server into an error. It returns nil for a code that this release
+// does not know. The function Of treats a remote cause like any other. IsLocalOSError returns false for a remote cause, because
+// the other server's disk error says nothing about this machine's disk.
 func FromRemoteCode(code string) error {
 	if Cause(code).Error() == "" {
 		return nil

@@ -41,7 +41,7 @@ func TestTagsWithSameHintAreDistinct(t *testing.T) {
 	}
 }
 
-// Callers may use a type assertion on a wallet's error.
+// Callers may use a type assertion on a wallet's error, so adding a tag must not change the error's type.
 func TestTaggingPreservesTypeOfWalletError(t *testing.T) {
 	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
 

@@ -40,7 +40,7 @@ type bucket struct {
 
 // readRows returns the stored rows with keys in the range first..last.
 func readRows(it *pebble.Iterator, first, last merkle.Key) ([]row, error) {
-	rows := make([]row, 0, 17) // a full bucket and one new subject
+	rows := make([]row, 0, 17) // room for a full bucket and one new subject
 	end := subjectKey(last)
 	for found := it.SeekGE(subjectKey(first)); found && bytes.Compare(it.Key(), end) <= 0; found = it.Next() {
 		value, err := verified(it.Key(), it.Value())

@@ -79,7 +79,8 @@ func memTableBytes(s *Store) (size int64) {
 	return size
 }
 
-// A small memtable makes Pebble rewrite a large state more often. The test changes the memory limit, so it does not run in parallel.
+// A large store needs large memtables, because small ones make Pebble rewrite its data more often. The test changes the memory
+// limit, so it does not run in parallel.
 func TestLargeStoreGetsMaximumMemoryIfOthersAreEmpty(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 << 30))
 	stores := openStores(t, new(MemoryBudget), 27)

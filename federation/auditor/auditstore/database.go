@@ -34,7 +34,7 @@ func newDatabase(on vfs.FS, dir string, budget *MemoryBudget) *database {
 	return &database{fs: on, dir: dir, budget: budget, disk: pebbledisk.New(on, dir, false, func(error) {})}
 }
 
-// start runs call in the background. It may be called only after wait has returned nil.
+// start runs the given function in the background. Call start only after d.wait has returned nil.
 func (d *database) start(call func() error) {
 	result := make(chan error, 1)
 	d.pending = result
@@ -95,7 +95,7 @@ func (d *database) openLocked(lock *pebble.Lock) error {
 	db, err := pebble.Open(d.dir, d.options(lock))
 	if err != nil {
 		d.budget.release(d)
-		_ = lock.Close() // report the error from Open instead
+		_ = lock.Close() // ignored, because the error from Open is returned
 		return d.classify(err)
 	}
 	d.lock = lock
@@ -128,7 +128,7 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		DisableWAL:                  true, // the leaves file serves as the WAL
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
 		MemTableStopWritesThreshold: memTables - 1,
-		L0CompactionThreshold:       8, // four sublevels: more would slow reads, fewer would mean more compactions
+		L0CompactionThreshold:       8, // means four sublevels: more would slow reads, fewer would add compactions
 		L0StopWritesThreshold:       32,
 		Logger:                      quietLogger{},
 	}

@@ -55,7 +55,7 @@ func checksum(key, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value)
 }
 
-// put adds a row and its checksum to batch. It appends the checksum to value, and so may write to its backing array.
+// put adds a row and its checksum to batch. It appends the checksum to value, and so may write to value's backing array.
 func put(batch *pebble.Batch, key, value []byte) {
 	value = binary.BigEndian.AppendUint32(value, checksum(key, value))
 	_ = batch.Set(key, value, nil) // only an indexed batch can fail

@@ -69,8 +69,8 @@ func (s *Store) Open() error {
 	return err
 }
 
-// LoadMap loads the top of the map into memory, and must be called before BeginUpdate. It reads one short row for each bucket,
-// which covers about eleven subjects.
+// LoadMap loads the top of the map into memory, and must be called before BeginUpdate. It reads one short row for each bucket. A
+// bucket covers about eleven subjects.
 func (s *Store) LoadMap(ctx context.Context) error {
 	if err := s.db.open(); err != nil {
 		return err

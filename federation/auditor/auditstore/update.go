@@ -133,7 +133,7 @@ func (u *Update) putSubjects() (added int64) {
 	return added
 }
 
-// putTiles appends pieces to their tiles. Level 0 is not stored, because it can be computed from the leaves.
+// putTiles appends the given segments to their tiles. Level 0 is not stored, because it can be computed from the leaves.
 func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.TileSegment) error {
 	for _, p := range pieces {
 		if p.Level == 0 {

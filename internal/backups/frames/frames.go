@@ -1,6 +1,6 @@
 // Package frames implements the file format of gate and connector backups. A frame consists of a kind byte, a key and a value.
-// Key and value are each prefixed with their length as a varint. The last frame has the kind End, and holds the SHA-256 of all
-// earlier frames.
+// Key and value are each prefixed with their length as a varint. The last frame has the kind EndFrameKind, and holds the SHA-256
+// of all earlier frames.
 package frames
 
 import (
@@ -32,7 +32,7 @@ type Writer struct {
 	sum hash.Hash
 }
 
-// NewWriter returns a Writer that starts its output with the line magic, which identifies the type of backup.
+// NewWriter returns a Writer that starts its output with the given magic line, which identifies the type of backup.
 func NewWriter(w io.Writer, magic string) *Writer {
 	f := &Writer{w: bufio.NewWriterSize(w, buffer), sum: sha256.New()}
 	_, f.Err = f.w.WriteString(magic)
@@ -82,7 +82,7 @@ func (r *Reader) MatchMagic(magic string) bool {
 	return string(line) == magic
 }
 
-// Next reads the next frame. The checksum is in the End frame, so earlier frames are unverified until that frame is read. Every
+// Next reads the next frame. The checksum is in the last frame, so earlier frames are unverified until that frame is read. Every
 // error wraps ErrDamaged.
 func (r *Reader) Next() (err error) {
 	if r.Kind, err = r.in.ReadByte(); err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// The name and the help text of the gauge whose value is Record.UnixSeconds.
+// The name and the help text of the gauge whose value is Timestamp.UnixSeconds.
 const (
 	Metric = "dcann_backup_last_success_timestamp_seconds"
 	Help   = "When the last good backup of this server was finished; 0 if there was none."
