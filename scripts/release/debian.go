@@ -32,7 +32,7 @@ func (r *release) forDebian(all []file) (files []file) {
 
 // referToApache replaces the Apache License's text with a reference to Debian's shared copy. All other notices are kept.
 func referToApache(notices []byte) []byte {
-	parts := strings.Split(string(notices), noticeRule) // so that no match extends into the next module's licence
+	parts := strings.Split(string(notices), noticeRule) // split, so that no match extends into the next module's licence
 	for i, part := range parts {
 		parts[i] = apacheTerms.ReplaceAllLiteralString(part,
 			"Apache License, Version 2.0: see /usr/share/common-licenses/Apache-2.0")

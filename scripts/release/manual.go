@@ -33,8 +33,8 @@ func (r *release) sharedFiles(program string, commands []command) (files []file,
 
 // command holds the parsed help of one dcann command.
 type command struct {
-	path, short string            // path begins with dcann
-	sections    map[string]string // keyed by help heading; the text before the first is "Description"
+	path, short string            // the path begins with "dcann"
+	sections    map[string]string // keyed by help heading; "Description" holds the text before the first heading
 	below       [][2]string       // the path and summary of each subcommand
 }
 

@@ -246,8 +246,8 @@ func TestRoffEscapesHelpText(t *testing.T) {
 	}
 }
 
-// A server cannot start as its own user while the user "dcann" owns its files, so the package must refuse to install. Shell
-// functions fake the user management commands.
+// The package must refuse to install while the shared user "dcann" owns a server's files, because that server could not start as
+// its own user. Shell functions fake the user management commands.
 func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
 		groupadd() { :; }

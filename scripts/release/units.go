@@ -90,8 +90,8 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 }
 
 // packaged adapts a unit that dcann has printed for use in a Linux package. It replaces the set-up steps in the unit's header,
-// because the package performs them. It enables PrivateTmp, because the installed files are not in a temporary directory. The
-// packaged unit need not hide any files from the server, because it has its own user.
+// because the package performs them. It enables PrivateTmp, which is safe because no installed file is in a temporary directory.
+// The packaged unit need not hide any files from the server, because each server has its own user.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)

@@ -27,7 +27,8 @@ var (
 	taggingLibraries = []string{"apps/holder", "registry/walletdir", "registry/wallet", "registry/vault"}
 )
 
-// inspectSource visits each AST node in the non-test Go files under dirs. dirs and file are relative to the repository root.
+// inspectSource visits each AST node in the non-test Go files under the given directories. All paths are relative to the
+// repository root.
 func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.Node)) {
 	t.Helper()
 	for _, dir := range dirs {

@@ -133,8 +133,8 @@ func readImportGraph(t *testing.T, root string) importGraph {
 	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
 }
 
-// readPackages parses the Go files under root for which wanted returns true. It avoids "go list", because Go's test cache tracks
-// the files that a test opens, but not the files that its child processes open.
+// readPackages parses the Go files under root that the callback selects. It avoids "go list", because Go's test cache tracks the
+// files that a test opens, but not the files that its child processes open.
 func readPackages(t *testing.T, root string, wanted func(file string) bool) importGraph {
 	t.Helper()
 	h := importGraph{}

@@ -125,7 +125,7 @@ func TestOpenAPIExampleProofsAreValid(t *testing.T) {
 		t.Errorf("example checkpoint: %v", err)
 	}
 
-	// The example proofPart is incomplete: merge it with the policy's bundle to get a bundle that can be verified.
+	// The example named "proofPart" is incomplete. Merge it with the policy's bundle to get a bundle that can be verified.
 	policy := examples["proofs"].(map[string]any)["policy"].(map[string]any)
 	joined := maps.Clone(policy)
 	maps.Copy(joined, examples["proofPart"].(map[string]any))

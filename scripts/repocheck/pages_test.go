@@ -30,7 +30,7 @@ func TestMarkdownCodeBlocksAreWellFormed(t *testing.T) {
 	}
 }
 
-// The manual's index must link to every page, and the README to every page directly in docs.
+// The manual's index must link to every page. The README must link to every page at the top level of docs/.
 func TestManualIndexLinksToEveryPage(t *testing.T) {
 	t.Parallel()
 	const index = "docs/README.md"

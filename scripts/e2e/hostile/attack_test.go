@@ -102,7 +102,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen 
 // stop ends all hostile clients.
 func (a *attackers) stop() (done attackReport, err error) {
 	defer a.process.Close()
-	_ = a.input.Close() // it is closed already if the process has ended
+	_ = a.input.Close() // already closed if the process has ended
 	<-a.process.Done()  // at idle priority, exiting may exceed the timeout of Wait
 	if a.process.Wait() != 0 {
 		return done, errors.New(a.process.Describe())

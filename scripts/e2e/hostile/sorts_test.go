@@ -53,8 +53,8 @@ type hostile struct {
 	tally *tally
 }
 
-// send connects to one of the node's addresses, and writes text. window is the socket's receive buffer size in bytes, or 0 for
-// the default.
+// send connects to one of the node's addresses, and writes the text. The "window" argument is the socket's receive buffer size in
+// bytes, or 0 for the default.
 func (h *hostile) send(ctx context.Context, address string, window int, text string) (net.Conn, error) {
 	d := net.Dialer{Timeout: 10 * time.Second, LocalAddr: &net.TCPAddr{IP: h.from}}
 	if window > 0 {

@@ -51,8 +51,8 @@ func TestThirdPartyDIDAndJOSEToolsWorkWithNode(t *testing.T) {
 	t.Log(e2e.Run(t, modules, nil, "node", append([]string{"peers.mjs", url}, ids...)...))
 }
 
-// TestTesseraVerifiesNodeLog checks a real node's published log with the client and the fsck of transparency-dev/tessera. The
-// driver program is a separate module, so that the registry does not depend on tessera.
+// TestTesseraVerifiesNodeLog checks a real node's published log with transparency-dev/tessera's client library and its fsck tool.
+// The driver program is a separate module, so that the registry does not depend on tessera.
 func TestTesseraVerifiesNodeLog(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -67,8 +67,8 @@ func TestTesseraVerifiesNodeLog(t *testing.T) {
 		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.DcannBinaryPath(t), args...)
 	}
 
-	// Tessera checks the log before and after 700 passports are added. The second run also checks consistency with the first
-	// run's checkpoint.
+	// Run the tessera check before and after 700 passports are added. The second run also checks consistency with the first run's
+	// checkpoint.
 	key := strings.Fields(dcann("trust"))[1]
 	first := e2e.Run(t, "", nil, tessera, url, key)
 

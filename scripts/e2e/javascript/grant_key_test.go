@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256
-// pairs of secret=key, enough that some of the derived numbers begin with a zero byte.
+// The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256 pairs of
+// the form SECRET=KEY. With that many, some of the derived numbers begin with a zero byte.
 func TestBrowserWalletDerivesSameGrantKeyAsGo(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

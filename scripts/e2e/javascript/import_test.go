@@ -23,7 +23,8 @@ func TestImporterReadsIntactAndDamagedExports(t *testing.T) {
 	}
 }
 
-// TestImporterOnRandomlyGeneratedExports checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
+// TestImporterOnRandomlyGeneratedExports checks that no import is silently wrong, and that records get the same IDs as in an
+// earlier release.
 func TestImporterOnRandomlyGeneratedExports(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")

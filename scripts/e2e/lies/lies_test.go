@@ -1,7 +1,7 @@
 //go:build e2e && linux
 
 // Package lies runs a registry with a dishonest operator, alongside a real witness, a real auditor and two companies that run
-// dcann resolve. For each kind of lie, it checks which parties detect it, and has a third party verify their evidence.
+// "dcann resolve". For each kind of lie, it checks which parties detect it, and has a third party verify their evidence.
 package lies
 
 import (
@@ -32,8 +32,8 @@ func TestDishonestRegistryIsDetectedWithEvidence(t *testing.T) {
 type lie struct {
 	name string
 
-	// tell returns the dishonest view of the registry. If the lie builds on honest history, it first publishes that with
-	// stage.honest.
+	// tell returns the dishonest view of the registry. If the lie builds on an honest history, the function first publishes that
+	// history with stage.honest.
 	tell func(s *stage, r *rogue.Registry) rogue.Snapshot
 
 	// secret means that the lie is shown only to the newcomer, whose trust file then requires no cosignature.

@@ -74,8 +74,8 @@ func lookUp(ctx context.Context, c *country, people *people) error {
 	return nil
 }
 
-// prove waits until company has a proof that covers all of the holder's acknowledged writes. It returns the age of the proof's
-// seal, or 0 for an erased passport.
+// prove waits until the company's resolver has a proof that covers all of the holder's acknowledged writes. It returns the age of
+// the proof's seal, or 0 for an erased passport.
 func prove(c *country, company *resolver.Resolver, holder *person) (age time.Duration, err error) {
 	err = poll(c.ctx, proofLife, func() error {
 		result, err := company.Resolve(c.ctx, string(holder.id))

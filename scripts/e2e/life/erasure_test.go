@@ -19,8 +19,9 @@ import (
 
 const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 
-// usualPeriods is how many erasure scrub intervals erased data may stay on disk, once the replica has joined. A small registry
-// needs two. The rest allows for backups and restarts, which take just as long when the test shortens the interval.
+// usualPeriods is the number of erasure scrub intervals for which erased data may stay on disk, once the replica has joined. A
+// small registry needs two intervals. The other four allow for backups and restarts, which do not get faster when the test
+// shortens the interval.
 const usualPeriods = 6
 
 // watchDeadline scans the nodes' files in rotation until ctx is done. It fails if an erased secret stays on disk for too long.

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// This file has the operator's routine jobs, which operator.work schedules. In names, "copy" means a snapshot of the whole state
-// that the leader sends to a node.
+// This file has the operator's routine jobs, which operator.work schedules. In this package's identifiers, "copy" means a
+// snapshot of the whole state that the leader sends to a node.
 
 func (o *operator) restartFollower(random *rand.Rand) error {
 	return o.outage(func() error {
@@ -76,8 +76,8 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 		return err
 	}
 
-	// A node that misses a whole erasure scrub interval may need a snapshot. Allow one after two thirds of the interval, because
-	// the leader needs the last third to reconnect.
+	// A node that is down for a whole erasure scrub interval may need a snapshot. The leader needs a third of the interval to
+	// reconnect, so allow a snapshot if the node was down for more than two thirds.
 	if away := time.Since(began); away > o.scrubEvery*2/3 {
 		o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
 		o.allowCopies(n, copies+1)

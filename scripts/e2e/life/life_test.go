@@ -45,8 +45,8 @@ var (
 	}
 )
 
-// TestRegistryLifecycle checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever the
-// operator does meanwhile. With -short, it skips the loss of all disks and the restore.
+// TestRegistryLifecycle checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time,
+// whatever the operator does meanwhile. With -short, it skips the loss of all disks and the restore.
 func TestRegistryLifecycle(t *testing.T) {
 	testkit.FailUnlessRoot(t)
 	if testing.Short() {

@@ -49,7 +49,7 @@ func newLink(t *testing.T, near, far string, delay time.Duration) *link {
 	return l
 }
 
-// stall holds back all data until resume is called. No data is lost.
+// stall holds back all data until the returned function is called. No data is lost.
 func (l *link) stall() (resume func()) {
 	l.stalled.Lock()
 	return l.stalled.Unlock

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// serveGoOIDC runs a shop that signs one user in with go-oidc, using state and nonce but not PKCE. shop is the shop's base URL.
-// The callback prints the user's subject and email address, or the error.
+// serveGoOIDC runs a shop that signs one user in with go-oidc, using state and nonce but not PKCE. The last argument is the
+// shop's base URL. The shop's redirect handler prints the user's subject and email address, or the error.
 func serveGoOIDC(t *testing.T, issuer, secret, shop string) {
 	provider := rogue.Must(oidc.NewProvider(t.Context(), issuer))
 	config := oauth2.Config{

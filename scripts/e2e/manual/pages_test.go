@@ -167,7 +167,8 @@ $lookup
 echo
 `
 
-	// The real response is one line. The README shows it indented, and may omit members at any point with white space.
+	// The real response is one line, but the README shows it indented. Wherever the README has white space, the real response may
+	// have more members.
 	command, response, _ := strings.Cut(shown[1], "\n")
 	response = strings.NewReplacer(`": `, `":`, "}]", "} ]").Replace(response)
 	sample := command + "\n" + strings.Join(strings.Fields(response), "…") + "\n"

@@ -42,9 +42,9 @@ func TestNoWriteIsLostWhenStateExceedsMemory(t *testing.T) {
 	growRegistry(t, s, limit)
 	node := serve(s, limit, "")
 
-	// The readers run until the creates and the backup are done. To favour single lookups, a busy node pauses a batch for up to a
-	// second after every 32 identifiers. The batches must be small enough to finish within the client's timeout despite those
-	// pauses.
+	// The readers run until the create operations and the backup are done. To favour single lookups, a busy node pauses a batch
+	// for up to a second after every 32 identifiers. The batches must be small enough to finish within the client's timeout
+	// despite those pauses.
 	var readers, jobs sync.WaitGroup
 	var done atomic.Bool
 	for _, load := range [][]string{{"resolve", "--conns", "32"}, {"batch", "--conns", "4", "--size", "200"}} {
@@ -199,8 +199,8 @@ func (s *server) dcann(t *testing.T, args ...string) (r report) {
 	return r
 }
 
-// readUntil runs "dcann bench" with the arguments in load until done is set. The node may reject a request because it is busy,
-// but for no other reason.
+// readUntil runs "dcann bench" with the given arguments until the "done" flag is set. The node may reject a request because it is
+// busy, but for no other reason.
 func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
 	answered := 0
 	for !done.Load() && !t.Failed() {

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestArm64NodeInteroperatesWithAmd64Nodes runs one arm64 node under qemu in a cluster with two amd64 nodes. The arm64 node is first a follower and then the
-// leader. Then each build opens the other's data. qemu keeps the host's memory ordering, so the test cannot find a race that
-// needs a real arm64 processor.
+// TestArm64NodeInteroperatesWithAmd64Nodes runs one arm64 node under qemu in a cluster with two amd64 nodes. The arm64 node is
+// first a follower and then the leader. Then each build opens the other's data. qemu keeps the host's memory ordering, so the
+// test cannot find a race that needs a real arm64 processor.
 func TestArm64NodeInteroperatesWithAmd64Nodes(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	amd := newTerminal(t, dir, proc.DcannBinaryPath(t))

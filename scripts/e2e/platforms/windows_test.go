@@ -136,8 +136,8 @@ func resolveListsAtOnce(term *terminal, ids []string) {
 	}
 }
 
-// TestWindowsCheckoutIsUnaffectedByAutoCRLF checks that a checkout is identical with and without core.autocrlf, which Git for Windows enables by
-// default.
+// TestWindowsCheckoutIsUnaffectedByAutoCRLF checks that a checkout is identical with and without core.autocrlf, which Git for
+// Windows enables by default.
 func TestWindowsCheckoutIsUnaffectedByAutoCRLF(t *testing.T) {
 	dir := t.TempDir()
 	for _, setting := range []string{"true", "false"} {

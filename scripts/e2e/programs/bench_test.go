@@ -19,7 +19,7 @@ import (
 )
 
 type loadReport struct {
-	Passports, New, Accepted int // from fill
+	Passports, New, Accepted int // from "dcann bench fill"
 	Provider                 string
 	Requests, Items          int // from the other benchmarks
 	Errors                   map[string]int
@@ -51,7 +51,7 @@ func TestBenchmarkTools(t *testing.T) {
 		t.Errorf("fill made %d passports and %d acceptances, want 120 and 5", first.New, first.Accepted)
 	}
 
-	// A second fill continues the first one, with the same provider.
+	// A second "dcann bench fill" continues the first one, with the same provider.
 	again := bench("fill", "-n", "200", "--ids", ids, "--accreditation-key", key)
 	if again.New != 80 || again.Passports != 200 || again.Provider != first.Provider {
 		t.Errorf("fill went on with %d passports and provider %s, want 80 and %s", again.New, again.Provider, first.Provider)

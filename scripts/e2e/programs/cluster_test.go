@@ -42,8 +42,8 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 	return r
 }
 
-// TestClusterScriptKeepsDataAcrossRestart starts the cluster as docs/reference/servers.md describes, stops it, and checks that the next run still has
-// the data.
+// TestClusterScriptKeepsDataAcrossRestart starts the cluster as docs/reference/servers.md describes, stops it, and checks that
+// the next run still has the data.
 func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

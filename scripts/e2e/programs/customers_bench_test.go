@@ -135,7 +135,7 @@ func (c *crowd) listCustomers(ctx context.Context, _ time.Duration) error {
 	return err
 }
 
-// cancelInvitations lists all invitations and cancels the first, once a second.
+// cancelInvitations runs once a second: it lists all invitations, and cancels the first.
 func (c *crowd) cancelInvitations(ctx context.Context, _ time.Duration) error {
 	for again := true; again; again = timeutil.Sleep(ctx, time.Second) {
 		list, err := proc.ExecOutput(ctx, c.gate.operator("invitation", "list", "-o", "csv"))

@@ -14,7 +14,8 @@ import (
 
 // This file generates the load for BenchmarkCustomers.
 
-// Request rates, per second. Each revocation includes a sign-in at the gate, so the gate receives 50 writes per second in total.
+// Request rates, per second. Each revocation also signs in at the gate. Counting those sign-ins, the gate receives 50 writes per
+// second.
 const (
 	readRate            = 50
 	gateSignInRate      = 40

@@ -73,8 +73,8 @@ func (c *crowd) addPeople(n, revocations int) {
 	})
 }
 
-// newPeople creates n customers. All of them finish one step before the next begins, so that they share each wait for the
-// registry to publish its log.
+// newPeople creates n customers. Every customer finishes a step before any begins the next step, so that they wait together for
+// the registry to publish its log.
 func (c *crowd) newPeople(n int) []*person {
 	ctx := c.T.Context()
 	people := make([]*person, n)
@@ -115,7 +115,7 @@ func (c *crowd) newPeople(n int) []*person {
 	return people
 }
 
-// forAll calls step concurrently for each i from 0 to n-1, and retries each call until it succeeds.
+// forAll runs the callback concurrently for each i from 0 to n-1, and retries each call until it succeeds.
 func (c *crowd) forAll(n int, step func(i int) error) {
 	c.T.Helper()
 	const width = 50

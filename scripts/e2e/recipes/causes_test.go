@@ -220,7 +220,7 @@ func (s causeSite) newCreate(key jws.PrivateKey) *registry.Operation {
 	return op
 }
 
-// useUp submits the objects that next returns, and returns the first one that exceeds a quota.
+// useUp keeps submitting objects from the callback, and returns the first object that exceeds a quota.
 func (s causeSite) useUp(next func() []byte) []byte {
 	for range 100 {
 		object := next()

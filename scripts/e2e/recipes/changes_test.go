@@ -36,7 +36,7 @@ type jobs struct {
 }
 
 // This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
-// grants. That shows that the grant feed or a reset triggered each deletion.
+// grants. This shows that the job deletes a row because of the grant feed or a reset, and not by checking every grant.
 func TestGrantFeedRecipe(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -183,7 +183,7 @@ func (j jobs) runAndExit(code int, step, resumed, deleted string) {
 	}
 }
 
-// jobCommand returns a command that runs job as the demo's shop, on the database for language l.
+// jobCommand returns a command that runs the given job as the demo's shop, on the database for language l.
 func (j jobs) jobCommand(l language, job string) *exec.Cmd {
 	return j.shellCommand(`cd "$1"; cp "$shop_key" sign.pem; COMPANY=$shop `+job, l.name)
 }

@@ -65,7 +65,7 @@ func TestDailyGrantCheckRecipe(t *testing.T) {
 		check(t, os.Remove(list))
 	}
 
-	// Ann's vault stops responding, which pauses her grant. The job must fail while that is one of nine grants (more than a
+	// Ann's vault stops responding, which pauses her grant. The job must fail while the paused grant is one of nine (more than a
 	// tenth), and succeed once it is one of ten.
 	for i := range 6 {
 		j.store(fmt.Sprint("dan", i), j.customers["dan"].grant)

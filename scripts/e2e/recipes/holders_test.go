@@ -62,7 +62,7 @@ func (h *holder) approve(t *testing.T) {
 	h.grant = h.fixture.fetchGrant(t, link, answer)
 }
 
-// run runs a command of dcann with the holder's wallet.
+// run runs a dcann command with the holder's wallet.
 func (h *holder) run(t *testing.T, command string) {
 	t.Helper()
 	h.fixture.shell(t, `dcann --wallet "$1" `+command, h.wallet)
@@ -89,7 +89,8 @@ func (h *holder) deposit(t *testing.T, content grant.Content) *grant.Grant {
 	return g
 }
 
-// grantFor deposits a copy of the latest grant that expires after life. A wallet never issues a grant for less than a day.
+// grantFor deposits a copy of the latest grant with the given lifetime. It bypasses the wallet, which never issues a grant for
+// less than a day.
 func (h *holder) grantFor(t *testing.T, life time.Duration) *grant.Grant {
 	t.Helper()
 	content := h.grant.Content

@@ -69,7 +69,7 @@ func (s *fixture) testLibraries(t *testing.T) {
 	}
 }
 
-// download runs testdata/download.* on a grant with one file, and returns its peak memory in MiB.
+// download runs testdata/download.* on a grant with one file, and returns the program's peak memory in MiB.
 func (s *fixture) download(t *testing.T, l language, h *holder, meanwhile, wantFile string) int {
 	t.Helper()
 	printed := s.shell(t, `DCANN_WALLET=$1 `+l.download+` "$2" "$3"`, h.wallet, h.grant.Text(), meanwhile)

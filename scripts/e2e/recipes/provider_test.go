@@ -21,7 +21,7 @@ import (
 
 // TestProviderRecipesWorkWithStockJWTLibraries runs the workflow of docs/reference/provider-api.md five times in each language,
 // with 21 signatures each time. About half of these 105 ECDSA signatures are high-S. The registry must convert those to low-S
-// before storing them, or their proofs will not verify.
+// before storing them, or the proofs that contain them will not verify.
 func TestProviderRecipesWorkWithStockJWTLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

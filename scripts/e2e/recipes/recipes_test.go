@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestRecipesWorkFromExternalProject uses DCANN as a company's developer would, from a project outside the checkout. The subtests share the demo
-// and the resolver that the manual starts.
+// TestRecipesWorkFromExternalProject uses DCANN as a company's developer would, from a project outside the checkout. The subtests
+// share the demo and the resolver that the manual starts.
 func TestRecipesWorkFromExternalProject(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)

@@ -19,8 +19,8 @@ import (
 
 const proxyPassword = "s3cret/@"
 
-// behindPassword serves next on loopback behind basic authentication, like a company's reverse proxy. It returns the environment
-// for a recipe. The test fails if the http_proxy in that environment receives a request.
+// behindPassword serves the given handler on loopback behind basic authentication, like a company's reverse proxy. It returns the
+// environment for a recipe. The test fails if the http_proxy in that environment receives a request.
 func behindPassword(t *testing.T, next http.Handler) (env []string) {
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, _ := r.BasicAuth(); password != proxyPassword || strings.HasPrefix(r.UserAgent(), "Python-urllib") {

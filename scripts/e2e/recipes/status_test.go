@@ -120,7 +120,7 @@ func (s *statusScene) followZone() {
 	check(s.t, s.zone.Refresh(s.t.Context()))
 }
 
-// askGo calls Status on a new Company, with the resolver's clock ahead by shift.
+// askGo calls Status on a new Company whose resolver's clock is ahead by the given duration.
 func (s statusScene) askGo(g *grant.Grant, shift time.Duration) (company.Status, error) {
 	r := resolver.New(s.zone, resolver.Options{Now: func() time.Time { return time.Now().Add(shift) }})
 	defer r.Close()
@@ -146,7 +146,7 @@ func (s statusScene) ask(g *grant.Grant) map[string]string {
 	return got
 }
 
-// awaitProof waits until the resolver has a proof of the shop from the given Unix time or later.
+// awaitProof waits until the resolver has a proof of the shop's record that is dated at or after the given Unix time.
 func (s statusScene) awaitProof(at int64) {
 	s.t.Helper()
 	testkit.Eventually(s.t, "the registry has proved the time", func() bool {

@@ -22,7 +22,7 @@ import (
 
 // In each test, a released program stores data and is killed. The current program must then serve the same data.
 
-// newCompany registers and accredits an organisation, with address as its domain and its signing key in sign.pem.
+// newCompany registers and accredits an organisation whose domain is the given address. Its signing key is in sign.pem.
 func (s *site) newCompany(address, flags string) (id string) {
 	s.T.Helper()
 	s.CreateKeyFiles("company", "sign")

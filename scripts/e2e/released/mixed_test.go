@@ -27,7 +27,7 @@ type mixedCluster struct {
 	peerAddresses []string
 }
 
-// bothLeaders holds the node numbers that take turns as leader: one node of each release.
+// bothLeaders holds the numbers of the nodes that take turns as leader: one node of each release.
 var bothLeaders = []int{1, 2}
 
 func newMixedCluster(t *testing.T, flags string) *mixedCluster {
@@ -217,7 +217,7 @@ func TestBothReleasesFormatSettingsIdentically(t *testing.T) {
 	}
 }
 
-// expectDifferences checks that the leader reports exactly the settings in want as differing between nodes. It first waits until
+// expectDifferences checks that the leader reports exactly the given settings as differing between nodes. It first waits until
 // every node has responded to the leader.
 func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	c.T.Helper()

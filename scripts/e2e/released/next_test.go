@@ -105,8 +105,8 @@ func (s *site) submit(url string, op []byte) error {
 	return err
 }
 
-// In a registry that runs two releases, an old node exits at a committed operation that it cannot parse. If it treated
-// the operation as rejected while the other nodes applied it, their states would diverge silently.
+// In a registry that runs two releases, an old node exits when it reaches a committed operation that it cannot parse. If it
+// treated the operation as rejected while the other nodes applied it, their states would diverge silently.
 func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -162,7 +162,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	w.awaitMoreWrites()
 	s.Program = s.current
 	s.StartNode("xa/n3")
-	expectN3Exits() // it cannot get past that entry
+	expectN3Exits() // n3 cannot get past the entry with the unknown field
 
 	// After its upgrade, n3 catches up.
 	s.Program = next

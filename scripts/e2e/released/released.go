@@ -87,7 +87,7 @@ func (r Release) Binary(ctx context.Context) (string, error) {
 	return filepath.Join(dir, "dcann"), nil
 }
 
-// cached returns the path of the named file in the release's cache. If the file is missing, cached calls create() with a
+// cached returns the path of the named file in the release's cache. If the file is missing, the callback creates it under a
 // temporary path, so that an interrupted run leaves nothing that looks complete.
 func (r Release) cached(name string, create func(path string) error) (string, error) {
 	cache, err := os.UserCacheDir()

@@ -114,7 +114,7 @@ func openRegistry(s *site) {
 	s.ExpectJSONSuperset("after the start:", answers, s.lookupResponses(url, r))
 	s.expectRecordedOutput("watch --until-now")
 	s.raiseClusterVersion()
-	if !s.releaseAtLeast("2f6334b") { // those releases had no log, and verifying a history needs a checkpoint
+	if !s.releaseAtLeast("2f6334b") { // earlier releases had no log, and verifying a history needs a checkpoint
 		s.CreateKeyFiles("checkpoint")
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
 	}
@@ -174,7 +174,7 @@ func (s *site) openWallets() {
 	if s.releaseAtLeast("ff90e8a") {
 		text, err := os.ReadFile(s.Path("sheet.txt"))
 		s.Must(err)
-		// The comment lines differ in a recovery sheet from the browser wallet: they are in the holder's language, and include
+		// A recovery sheet from the browser wallet has different comment lines: they are in the holder's language, and include
 		// the wallet's URL.
 		s.WriteFile("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))

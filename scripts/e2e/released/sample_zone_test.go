@@ -71,5 +71,5 @@ func openZone(s *site) {
 	s.AwaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	s.ExpectOutput(head, "resolve %s", bob)
 	s.expectHistoriesVerify("xa")
-	s.AwaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases did not cache this
+	s.AwaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases did not cache this member
 }

@@ -42,8 +42,8 @@ listen stats
   stats uri /
 `
 
-// TestLookupsSurviveRollingRestartBehindHAProxy restarts each node while clients send lookups. No lookup may fail, although neither the clients
-// nor HAProxy retry.
+// TestLookupsSurviveRollingRestartBehindHAProxy restarts each node while clients send lookups. No lookup may fail, although
+// neither the clients nor HAProxy retry.
 func TestLookupsSurviveRollingRestartBehindHAProxy(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -142,8 +142,8 @@ var procedures = map[string]func(*testing.T){
 	"Replacing the CA":                 nil, // run by procedureCertificate
 }
 
-// TestRunbookProceduresWorkAsWritten runs every procedure in the manual, command by command, on real nodes. The tests use a
-// cluster that began as a single node, grew, and then had that node removed. Only the bootstrap procedure does not.
+// TestRunbookProceduresWorkAsWritten runs every procedure in the manual, command by command, on real nodes. Except for the
+// bootstrap procedure, each test uses a cluster that began as a single node, grew, and then had its first node removed.
 func TestRunbookProceduresWorkAsWritten(t *testing.T) {
 	t.Parallel()
 	for title := range e2e.ProcedureCommands(t) {

@@ -54,7 +54,7 @@ func TestLookupsSucceedWhileProviderIdentityIsChanged(t *testing.T) {
 
 	s.killLeaderAtEachStep(w)
 
-	// A new policy withdraws the key that has signed the approval.
+	// A new policy withdraws the accreditation key that signed the approval.
 	s.CreateKeyFiles("next")
 	s.Run("policy next --key xa/accreditation.pem --accreditation next.pem --withdraw xa/accreditation.pem --out next.jwt")
 	s.prepareChange("BesidePolicy", "")

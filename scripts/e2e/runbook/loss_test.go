@@ -143,8 +143,8 @@ func procedureDeadDisk(t *testing.T) {
 	d.expectRecords(w.end(), "n2", "n3")
 }
 
-// The founder is the node that bootstrapped the registry on its own. It loses its disk while the other nodes are down. It must
-// wait to rejoin: if it bootstrapped again, there would be two registries.
+// The node that bootstrapped the registry on its own loses its disk while the other nodes are down. The node must wait to rejoin:
+// if it bootstrapped again, there would be two registries.
 func TestWipedFirstNodeDoesNotBootstrapAgain(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -20,6 +20,6 @@ import (
 
 func TestMain(m *testing.M) {
 	proc.ReexecInNamespaces()
-	syscall.Umask(0o022) // the user dcann reads files that root writes
+	syscall.Umask(0o022) // so that the user "dcann" can read the files that root writes
 	e2e.Main(m)
 }

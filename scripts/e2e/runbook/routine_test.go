@@ -111,7 +111,7 @@ func (d *workspace) expectProof(node, trust string) {
 	d.mustRun(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
 }
 
-// awaitStatus waits until the output of "dcann cluster status" on node contains text.
+// awaitStatus waits until the output of "dcann cluster status" on the given node contains the given text.
 func (d *workspace) awaitStatus(node, text string) {
 	d.t.Helper()
 	d.await("status says "+text, func() bool {
@@ -137,7 +137,7 @@ func procedurePolicy(t *testing.T) {
 	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.mustRun(showPolicy), newKey) })
 	g.end()
 
-	// n3 must use the new policy after a restart, although its config file still names the first one.
+	// n3 must use the new policy after a restart, although its config file still names the first policy.
 	d.stop("n3")
 	d.start("n3")
 	d.awaitHealthy("n1", 3)

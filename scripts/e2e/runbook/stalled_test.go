@@ -68,7 +68,7 @@ func awaitReady(ctx context.Context, t *testing.T, nodes ...*fleet.Node) {
 	}
 }
 
-// createAt makes a passport at one of nodes. It retries until the passport is acknowledged.
+// createAt makes a passport at one of the given nodes. It retries until the passport is acknowledged.
 func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
 	op, _, err := newCreateOp()
 	if err != nil {

@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// backupTarget is a production server to back up. command is the subcommand before "backup" or "restore", and is empty for a
-// node.
+// backupTarget is a production server to back up. Its "command" field is the subcommand before "backup" or "restore", and is
+// empty for a node.
 type backupTarget struct{ name, command, settings, data string }
 
 var backupTargets = []backupTarget{
@@ -126,7 +126,8 @@ func (p *production) signalAll(signal syscall.Signal) {
 	}
 }
 
-// traced runs a command under strace, and returns its output and its connect and send system calls. The command must succeed.
+// traced runs a command under strace, and returns the command's output and its "connect" and "send" system calls. The command
+// must succeed.
 func (p *production) traced(format string, args ...any) (out string, calls []string) {
 	log := filepath.Join(p.T.TempDir(), "calls")
 	cmd := p.Command(fmt.Sprintf(format, args...))

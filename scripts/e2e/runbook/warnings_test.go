@@ -47,7 +47,7 @@ func (d *workspace) watchWarnings() (expectNone func()) {
 	}
 }
 
-// probeReadiness polls the nodes' /readyz like a load balancer, until stop is called.
+// probeReadiness polls the nodes' /readyz like a load balancer, until the returned function is called.
 func (d *workspace) probeReadiness(names ...string) (stop func()) {
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var probes sync.WaitGroup

@@ -151,7 +151,7 @@ func (d *workspace) addReplica() {
 	d.section("Adding a read replica").withSetting("shutdown-delay=0s").all()
 }
 
-// on returns a command line that runs command on server through ssh.
+// on wraps a command line in ssh, so that it runs on the given server.
 func on(server, command string) string { return "ssh root@" + server + domain + " " + command }
 
 // dcannOn returns a command line that runs dcann on server, with the node's user and config file.
@@ -206,8 +206,8 @@ func (d *workspace) await(what string, ok func() bool) {
 	testkit.RetryUntilOKWithin(d.t, stepTimeout, testkit.ErrorUnless(what, ok))
 }
 
-// overview fetches the cluster status from a node's admin socket. It avoids starting a process, because many parallel tests poll
-// it.
+// overview fetches the cluster status from a node's admin socket. It does not run a dcann process, because many parallel tests
+// poll the status.
 func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
