@@ -170,7 +170,7 @@ func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 		}
 
 		// The stubbed cluster reports the index 1<<40, far ahead of this node. The batch's second line is invalid, so it gets no
-		// index. The known variable says whether the operation had been accepted before.
+		// index. The variable "known" says whether the operation had been accepted before.
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
 			status := http.StatusCreated

@@ -166,7 +166,7 @@ func TestOperationBatch(t *testing.T) {
 			want = append(want, status)
 		}
 
-		// The next function signs passport i's next operation, without submitting it.
+		// The function "next" signs passport i's next operation, without submitting it.
 		next := func(i int, change func(*registry.Content)) *registry.Operation {
 			p := parties[i]
 			op := p.sign(change)

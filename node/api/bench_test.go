@@ -105,7 +105,7 @@ func (c *wireClient) chunks() (total int, err error) {
 }
 
 // rate measures the throughput of the server at address in two ways: in requests per second, and in requests per second of this
-// process's CPU time. The latter does not depend on other load on the machine. The pick callback chooses the next request.
+// process's CPU time. The latter does not depend on other load on the machine. The callback "pick" chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The requests follow the HTTP(S) binding of DID Resolution. In the table, DID is a placeholder for a passport with the services
-// strand-1 and strand-2, and NOBODY for a DID without a record.
+// The requests follow the HTTP(S) binding of DID Resolution. The table has two placeholders: "DID" is a passport with the
+// services strand-1 and strand-2, and "NOBODY" is a DID without a record.
 func TestDIDResolutionHTTPBinding(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

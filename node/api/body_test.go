@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// startPost starts a POST request, with from as the client's address. The caller writes the body to the returned writer, and
-// receives the response from the channel.
+// startPost starts a POST request from the client address "from". The caller writes the body to the returned writer, and receives
+// the response from the channel.
 func (f *fixture) startPost(path, contentType, from string) (*io.PipeWriter, <-chan answer) {
 	f.Helper()
 	r, w := io.Pipe()

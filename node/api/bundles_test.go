@@ -51,8 +51,8 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			t.Fatalf("got %d lines for %d identifiers, want one more than identifiers", len(lines), len(ids))
 		}
 
-		// Each line equals the bundle that a single request returns. There is an error line instead for a record with more than
-		// EntriesPerRenderStep entries, and for an identifier of another country.
+		// Each line equals the bundle that a single request returns. Two cases get an error line instead: a record with more than
+		// EntriesPerRenderStep entries, and an identifier of another country.
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])
 			wantErr := id == longHistory.id || id == foreign

@@ -140,8 +140,8 @@ func TestEachContentEncodingHasItsOwnETag(t *testing.T) {
 	})
 }
 
-// Short responses, errors and live events are never compressed. Nor are records and DID documents, because they are cached
-// exactly as they are sent.
+// Short responses, errors and live events are never compressed. Records and DID documents are not compressed either, because they
+// are cached exactly as they are sent.
 func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -162,7 +162,7 @@ func (d manualCluster) apply(t *testing.T, proposals ...state.Proposal) {
 	}
 }
 
-// installPolicy puts a first policy in force.
+// installPolicy applies the registry's first policy.
 func (d manualCluster) installPolicy(t *testing.T) {
 	t.Helper()
 	policy := registry.DefaultPolicy(country)

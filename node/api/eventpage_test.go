@@ -14,8 +14,8 @@ func TestEventPageCache(t *testing.T) {
 	var pages eventPages
 	version := renderVersion{erasure: 5, timelineNumber: 1}
 
-	// The log has 10 entries, and its length is the second argument of pages.get. lastPage reaches the end of the log, and
-	// fullPage stops earlier because it is full.
+	// The second argument of pages.get is the log's length, here 10 entries. lastPage reaches the end of the log, and fullPage
+	// stops earlier because it is full.
 	lastQuery := eventQuery{after: wire.CursorAt(1, 7), limit: math.MaxInt}
 	fullQuery := eventQuery{after: wire.CursorAt(1, 3), limit: math.MaxInt}
 	lastPage := &eventPage{end: 10}

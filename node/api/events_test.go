@@ -421,7 +421,7 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 		eventCount := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
 		heap := func() int {
 			runtime.GC()
-			runtime.GC() // a sync.Pool frees its items in the second collection
+			runtime.GC() // collect twice, because a sync.Pool frees its items only in the second collection
 			var m runtime.MemStats
 			runtime.ReadMemStats(&m)
 			return int(m.HeapAlloc)

@@ -112,8 +112,8 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	return f
 }
 
-// steadyClocks simulates a machine whose wall clock is never adjusted. In virtual time, clock.Machine would report a wall clock
-// that runs ahead of the time since boot.
+// steadyClocks simulates a machine whose wall clock is never adjusted. clock.Machine is not used, because in virtual time its
+// wall clock would run ahead of the time since boot.
 type steadyClocks struct{}
 
 func (steadyClocks) Now() time.Time           { return time.Now() }

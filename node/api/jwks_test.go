@@ -57,7 +57,7 @@ func TestJWKSetContainsOnlyActiveSigningKeys(t *testing.T) {
 			wantKeys(t, b.askResolver(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
 		}
 
-		// The retire function retires the key at index, and backdates the retirement by the given number of seconds.
+		// The function "retire" retires the key at index, and backdates the retirement by the given number of seconds.
 		retire := func(p *party, index int, ago int64) {
 			p.update(func(r *registry.Record) { r.Keys[index].Retired = new(time.Now().Unix() - ago) })
 		}

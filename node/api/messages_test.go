@@ -36,8 +36,8 @@ func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 	record := wire.RecordPath(registry.NewID(country, registry.OpIDOf([32]byte{1})))
 	unavailable := func(why string) error { return registry.Errorf(registry.Unavailable, "%s", why) }
 
-	// Each key is the cause that the response must name. If the node is not ready and also has a full disk, it reports that it is
-	// not ready.
+	// Each map key is the cause that the response must name. If the node is not ready and also has a full disk, it reports only
+	// that it is not ready.
 	for want, cl := range map[string]bootstrappingCluster{
 		"node n2 has not caught up":     {ready: unavailable("node n2 has not caught up"), space: unavailable("and the disk is full")},
 		"the disk is full":              {space: unavailable("the disk is full")},

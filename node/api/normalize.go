@@ -33,7 +33,7 @@ func normalize(body []byte) []byte {
 // findMember returns the value of a JSON object's member, and the offset at which that value ends. The value is nil if the
 // object lacks the member, or is malformed before it.
 func findMember(object []byte, name string) (value jsontext.Value, end int) {
-	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true)) // no copy, no name tracking
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true)) // avoids allocations
 	if _, err := decoder.ReadToken(); err != nil {
 		return nil, 0
 	}

@@ -179,8 +179,8 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
 
-	// The result also depends on the leader's clock, because the operation's signing time (iat) must be close to it. The passes
-	// function reports whether a leader with the given clock would accept the operation.
+	// The result also depends on the leader's clock, because the operation's signing time (iat) must be close to that clock. The
+	// function "passes" reports whether a leader with the given clock would accept the operation.
 	passes := func(clock registry.Millis) bool {
 		_, _, err := s.state.Check(op, clock)
 		return err == nil

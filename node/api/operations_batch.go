@@ -45,7 +45,7 @@ const (
 	resultStep  = 1024
 )
 
-// batchItem is one line of a batch. Once its done channel is closed, its other fields are final.
+// batchItem is one line of a batch. Once the channel "done" is closed, the other fields are final.
 type batchItem struct {
 	done   chan struct{}
 	result state.Result
@@ -240,7 +240,7 @@ func (s *writeHandlers) submitItem(r *http.Request, item *batchItem, place place
 	}
 }
 
-// appendItem writes one line of the response (wire.BatchLine). The request argument is the request ID, for the server log.
+// appendItem writes one line of the response (wire.BatchLine). The argument "request" is the request ID, for the server log.
 func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) []byte {
 	status := http.StatusCreated
 	var problem wire.Problem

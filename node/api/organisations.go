@@ -54,7 +54,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 			return err
 		}
 		if len(views) < want.Limit {
-			examined += state.MaxOrganisationsScanned // the store found too few matches, so assume that it reached its scan limit
+			examined += state.MaxOrganisationsScanned // the search found too few matches, so assume that it reached its scan limit
 		} else {
 			examined += len(views)
 		}

@@ -142,7 +142,7 @@ func TestOrganisationListPagination(t *testing.T) {
 	})
 }
 
-// requestWithoutReading requests path, with from as the client's address, and does not read the response.
+// requestWithoutReading requests path from the client address "from", and does not read the response.
 func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	f.Helper()
 	c, err := memnet.Dial(f.Context(), "tcp", strings.TrimPrefix(f.url, "http://"))

@@ -68,7 +68,7 @@ func TestConditionalRequests(t *testing.T) {
 			{"GET", wire.PathOpenAPI, `If-None-Match: TAG`, 304},
 			{"GET", wire.PathOpenAPI, `If-Match: "x"`, 412},
 
-			// Responses without an ETag: * matches them, but no tag does.
+			// Responses without an ETag: "*" matches them, but no tag does.
 			{"GET", history, `If-Match: *`, 200},
 			{"GET", history, `If-Match: "x"`, 412},
 			{"GET", history, `If-None-Match: *`, 304},
@@ -80,7 +80,7 @@ func TestConditionalRequests(t *testing.T) {
 			{"GET", wire.PathLive, `If-Match: "x"`, 412},
 			{"GET", wire.PathMetrics, `If-Match: "x"`, 412},
 
-			// Routes without a current representation: nothing matches, not even *.
+			// Routes without a current representation: nothing matches, not even "*".
 			{"POST", wire.PathResolve, `If-Match: *`, 412},
 			{"POST", wire.PathResolve, `If-None-Match: *`, 200},
 			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // the unknown parameter is reported first

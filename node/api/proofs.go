@@ -28,8 +28,8 @@ import (
 // a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
 
 // The Cache-Control values for tiles. A full tile never changes within one log, so it gets the long lifetime. A partial tile gets
-// the short one, because it is soon superseded. So does a tile whose URL does not identify the log, because a restore changes
-// that URL's content.
+// the short lifetime, because it is soon superseded. A tile whose URL does not identify the log also gets the short lifetime,
+// because a restore changes that URL's content.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
@@ -217,8 +217,8 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 		return err
 	}
 
-	// With sealed=true, wait until the whole log is published. The hash does not identify the subject's entries. Besides, waiting
-	// for only those entries would reveal when a private strand changes.
+	// With sealed=true, wait until the whole log is published, and not just the subject's entries. The hash does not identify
+	// those entries, and waiting for only them would reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
@@ -231,7 +231,8 @@ type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 // bundle sends the bundle that the prover builds. Most bundles are short, and are built at once. A bundle that turns out to be
 // long is built again as a lookup.Page, which waits in a queue, and pauses while the machine is overloaded.
 //
-// If the query has sealed=true, bundle first waits for the published log to reach the size that the needed callback returns.
+// If the query has sealed=true, this method first waits for the published log to reach the size that the callback "needed"
+// returns.
 func (s proofHandlers) bundle(
 	c *echo.Context, q url.Values, fresh lookup.RequiredFreshness, needed func() (uint64, error), prove prover,
 ) error {

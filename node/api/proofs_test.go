@@ -135,8 +135,8 @@ func TestRenderingLimitAppliesOnlyToLargeBundles(t *testing.T) {
 	})
 }
 
-// The log is served as tiles, at tile/LEVEL/INDEX, with .p/WIDTH for a partial tile. A tile is immutable only if it is full and
-// its URL identifies the log, by the prefix /zz or by the timeline number.
+// The log is served as tiles, at "tile/LEVEL/INDEX", with the suffix ".p/WIDTH" for a partial tile. A tile is immutable only if
+// it is full and its URL identifies the log, by the prefix "/zz" or by the timeline number.
 func TestLogTileSizesAndCacheHeaders(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -159,7 +159,7 @@ func (r *request) violation(c *contract) error {
 			value = r.header.Get(p.name)
 			given = r.header.Get(p.name) != ""
 		}
-		if given && p.name != "log" { // target always supplies a valid log
+		if given && p.name != "log" { // request.target always supplies a valid "log" parameter
 			if err := p.schema.Validate(textValue(value, p.schema)); err != nil {
 				return err
 			}

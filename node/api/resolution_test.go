@@ -90,7 +90,7 @@ func TestResolveReturnsDIDDocumentWithKeysAndServices(t *testing.T) {
 	})
 }
 
-// The Accept header chooses the representation, and the parameter accept overrides it.
+// The Accept header chooses the representation, and the query parameter "accept" overrides it.
 func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -99,7 +99,8 @@ func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 		path := wire.PathIdentifiers + string(holder.id)
 		encoded := wire.PathIdentifiers + url.QueryEscape(string(holder.id))
 
-		// The context field is a substring that the body must contain. If the field is "", the body must have no @context.
+		// The field "context" is a substring that the body must contain. If the field is "", the body must have no "@context"
+		// member.
 		for accept, want := range map[string]struct{ contentType, context string }{
 			"":                    {wire.TypeResolution, "did/v1.1"},
 			"*/*":                 {wire.TypeResolution, "did/v1.1"},

@@ -237,7 +237,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 
 		b.askResolver(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
 
-		// After a response fails verification, the resolver does not serve the stale copy either.
+		// After a response fails verification, the resolver stops serving the stale copy.
 		b.failure.Store(resolver.Unverifiable)
 		b.askResolver(t, path).problem(t, registry.Unverifiable)
 		b.failure.Store(resolver.Unreachable)
@@ -375,7 +375,8 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	})
 }
 
-// The create operation and proof.MaxEntries updates overflow a page by one entry. The client must join the two pages.
+// The record has a create operation and proof.MaxEntries updates, which is one entry more than a page holds. The client must join
+// the two pages.
 func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

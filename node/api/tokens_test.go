@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// takeAllTokens takes all tokens of a semaphore that limits one kind of work. free gives them back.
+// takeAllTokens takes all tokens of a semaphore that limits one kind of work. The returned function gives them back.
 func takeAllTokens(tokens chan struct{}) (free func()) {
 	for range cap(tokens) {
 		tokens <- struct{}{}
@@ -46,7 +46,8 @@ func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 		forged := p.sign(nil).Bytes() // rejected as soon as it gets a token
 		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
 
-		// Each row is a semaphore, a request that needs one of its tokens, and the status once it gets one.
+		// Each row has a semaphore, a request that needs one of its tokens, and the response status once the request gets a
+		// token.
 		for _, c := range []struct {
 			tokens                    chan struct{}
 			method, path, contentType string

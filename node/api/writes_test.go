@@ -52,7 +52,7 @@ func TestSubmitOperationIsIdempotent(t *testing.T) {
 }
 
 // This test triggers every rejection in registry/FORMAT.md and checks its HTTP status. If two rejections apply, the server must
-// report the first.
+// report the one that FORMAT.md lists first.
 func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

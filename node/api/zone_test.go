@@ -34,8 +34,8 @@ func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 	})
 }
 
-// When the registry records a version of the root zone, the event stream carries an event of type zone. The fixture's log begins
-// with its policy, so this is the second event.
+// When the registry records a version of the root zone, the event stream carries an event of type "zone". The fixture's log
+// begins with its policy, so this is the second event.
 func TestRootZoneVersionAppearsInEvents(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

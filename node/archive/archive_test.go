@@ -139,7 +139,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// Readers of one Source are independent: each returns the whole archive.
+// Readers of one SourceDir are independent: each returns the whole archive.
 func TestSourceReadersAreIndependent(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

@@ -45,7 +45,7 @@ type Header struct {
 	Country            string    `json:"country"`
 	Node               string    `json:"node"`          // name of the node that made it
 	Version            string    `json:"version"`       // version of the release that made it
-	ClusterVersion     uint32    `json:"level"`         // version of the state machine's rules in force
+	ClusterVersion     uint32    `json:"level"`         // cluster version of the archived state
 	Index              uint64    `json:"index"`         // Raft index of the last applied entry
 	Term               uint64    `json:"term"`          // Raft term of that entry
 	Position           uint64    `json:"position"`      // next position in the registry's log

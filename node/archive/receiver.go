@@ -53,7 +53,7 @@ type Receiver struct {
 	dir, tempDir string // the destination, and the temporary directory that is renamed to it
 	limit        Limits
 	progress     func(done, total int64)
-	reported     int64 // the value of done at the last call of progress
+	reported     int64 // the value of "done" at the last progress report
 
 	field  []byte                   // the bytes of the current field so far
 	need   int                      // full length of the current field; 0 if no field is being collected

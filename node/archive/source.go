@@ -80,9 +80,9 @@ type reader struct {
 	next        int       // index of the current file in header.Files
 	file        vfs.File  // the current file, or nil if it is not open yet
 	left        int64     // bytes of the current file still to read
-	archiveHash hash.Hash // of the whole stream so far, including the bytes in pending
+	archiveHash hash.Hash // of the whole stream so far, including the bytes in "pending"
 	fileHash    hash.Hash // of the current file
-	ended       bool      // the final checksum has been put into pending
+	ended       bool      // the final checksum has been queued in "pending"
 	err         error
 }
 
@@ -142,7 +142,7 @@ func (r *reader) read(p []byte) (int, error) {
 	return n, nil
 }
 
-// finish closes the current file, and queues its checksum in pending.
+// finish closes the current file, and queues its checksum in r.pending.
 func (r *reader) finish() error {
 	info, err := r.file.Stat()
 	if err == nil && info.Size() != r.src.header.Files[r.next].Size {

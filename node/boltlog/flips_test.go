@@ -58,8 +58,8 @@ func (h *logContents) read(path string) error {
 }
 
 // sampleLog creates a log with entries of all sizes, a term and a vote. Its free pages hold stale versions: fewer entries,
-// overwritten entries, and earlier votes. It also stores an extra stable-store value, of "restored" bytes. The log ends up with
-// the entries 2 to 13, and a vote for n2 in term 4.
+// overwritten entries, and earlier votes. The log ends up with the entries 2 to 13, and a vote for n2 in term 4. The argument
+// "restored" is the size in bytes of an extra stable-store value.
 func sampleLog(t *testing.T, restored int) (path string) {
 	t.Helper()
 	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))

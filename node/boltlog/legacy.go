@@ -59,7 +59,7 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	checksumsFrom := binary.BigEndian.Uint64(summary[24:])
 	wantSum := binary.BigEndian.Uint32(summary[32:])
 
-	if transaction != uint64(tx.ID()) { // stale summary: a release that writes no summaries has changed the file since
+	if transaction != uint64(tx.ID()) { // stale summary: a release without summaries was the file's last writer
 		return r, nil
 	}
 	if wantSum != sum {
@@ -85,8 +85,8 @@ func indexOf(key []byte) uint64 {
 	return binary.BigEndian.Uint64(key)
 }
 
-// migrate writes the record r into a file that is new, or was last written by an earlier release. It must not write a freelist:
-// if it then crashed before committing r, the freelist would make the stale record look current.
+// migrate writes the record r into a file that is new, or was last written by an earlier release. It must not write a freelist.
+// If it wrote one and crashed before committing r, the freelist would make the stale record look current.
 func migrate(path string, o bbolt.Options, r *record) error {
 	b, err := r.encode()
 	if err != nil {

@@ -125,7 +125,7 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	appendAsCurrent(10, 10)
 	expectEntries(10, 4)
 
-	// After the migration, a new entry without a checksum is damaged.
+	// After the migration, a new entry that lacks a checksum counts as damaged.
 	replaceIn(t, path, "Extensions", "Extensionr")
 	withCurrentRelease(t, path, func(db *File) error {
 		if err := db.GetLog(10, new(raft.Log)); !IsDamageError(err) {

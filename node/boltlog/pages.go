@@ -151,7 +151,7 @@ func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	}, nil
 }
 
-// tree checks a page and all pages below it. Every key must be in the range [from, to). A nil "to" means no upper bound.
+// tree checks a page and all pages below it. Every key must be in the range [from, to). If "to" is nil, there is no upper bound.
 func (p *pageChecker) tree(number uint64, from, to []byte) error {
 	p.depth++
 	defer func() { p.depth-- }()

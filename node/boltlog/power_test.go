@@ -100,8 +100,8 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 	return first, next, db.setInRecord(key, value)
 }
 
-// torn returns a file image that a power failure may leave while the file changes from the image "before" to the image "after".
-// Bolt writes its two meta pages last, so they keep their old content.
+// torn returns a file image that a power failure may leave during a transaction. "before" and "after" are the file's images on
+// either side of that transaction. Bolt writes its two meta pages last, so they keep their old content.
 func torn(rng *rand.Rand, before, after []byte) []byte {
 	image := make([]byte, len(after))
 	copy(image, before)

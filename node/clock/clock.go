@@ -1,5 +1,5 @@
-// Package clock reads the clocks of this machine, and checks whether the wall clock can be trusted (Watch). The node
-// reads the time through this package wherever a wrong clock could do harm, so that tests can inject wrong clocks.
+// Package clock reads the clocks of this machine, and checks whether the wall clock can be trusted (see Monitor). The node reads
+// the time through this package wherever a wrong clock could do harm, so that tests can inject wrong clocks.
 package clock
 
 import "time"

@@ -34,24 +34,25 @@ const noteEvery = time.Minute
 // watchFile is the name of the file that holds the savedState.
 const watchFile = "clock.json"
 
-// Monitor checks this machine's wall clock without contacting another node. A node with a suspect clock writes nothing, because the
-// timestamps of log entries come from that clock. The clock is suspect in three cases:
-//   - It was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it with the
-//     uptime, which cannot be set.
+// Monitor checks this machine's wall clock without contacting another node. A node with a suspect clock writes nothing, because
+// the timestamps of log entries come from that clock. The clock is suspect in three cases:
+//   - It was stepped by more than MaxOffset since it was last known to be correct. Monitor detects that by comparing the wall
+//     clock with the uptime, which cannot be set.
 //   - It is more than MaxOffset behind the registry's last entry.
 //   - It may have jumped far ahead during a reboot. Only a leader checks this case, and only until its clock is first found
 //     correct after the reboot. The clock is suspect if it is more than maxGap past both the last entry and its own last correct
 //     reading.
 //
-// While the clock is suspect, Watch keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
+// While the clock is suspect, Monitor keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
 // is corrected or an operator confirms it. Safe for concurrent use.
 type Monitor struct {
 	node   string
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// AutoConfirm is called by Check when a warning begins. If it returns true, Watch drops the warning and trusts the clock, as
-	// after Confirm. A development node always returns true, and a production node false. It must be set before Check is called.
+	// AutoConfirm is called by Check when a warning begins. If it returns true, the Monitor drops the warning and trusts the
+	// clock, as after ConfirmClock. A development node always returns true, and a production node false. AutoConfirm must be set
+	// before Check is called.
 	AutoConfirm func(warning string) bool
 
 	// Event receives a message for the operator when a warning begins or ends. It gets none if AutoConfirm drops the warning. It
@@ -68,7 +69,7 @@ type Monitor struct {
 	path   string
 }
 
-// savedState is the part of a Watch's state that is stored on disk, and so survives a restart.
+// savedState is the part of a Monitor's state that is stored on disk, and so survives a restart.
 type savedState struct {
 	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
 	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime when it was last known to be correct; nil if unknown
@@ -89,8 +90,8 @@ const (
 	clockUnverified             // after a reboot, the clock shows a gap of more than maxGap
 )
 
-// NewMonitor returns a Watch for a node's clocks, with the state that an earlier Watch saved in dir. The function "last" returns
-// the registry time of the last entry.
+// NewMonitor returns a Monitor for a node's clocks, with the state that an earlier Monitor saved in dir. The function "last"
+// returns the registry time of the last entry.
 func NewMonitor(dir, node string, clocks Clocks, last func() registry.Millis) (*Monitor, error) {
 	path := filepath.Join(dir, watchFile)
 	w := &Monitor{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// machine is a fake Clocks that only the test advances, together with the Watch under test.
+// machine is a fake Clocks that only the test advances, together with the Monitor under test.
 type machine struct {
 	t              *testing.T
 	dir, boot      string

@@ -71,8 +71,8 @@ func readLaterBackups(dir string) (later laterBackups) {
 	return later
 }
 
-// IsBehindItsBackups reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data. It
-// returns false if an operator has lifted the hold. It cannot compare the backups with the node's last index instead, because
+// IsBehindItsBackups reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data.
+// It returns false if an operator has lifted the hold. Comparing the backups with the node's last index would not work, because
 // that index grows with each start and each check.
 func IsBehindItsBackups(dir, timeline string) bool {
 	later := readLaterBackups(dir)
@@ -102,7 +102,7 @@ type backupCheck struct {
 	later laterBackups
 }
 
-// err returns an error while the node may neither write nor sign.
+// err returns an error while the node is forbidden to write or sign.
 func (b *backupCheck) err() error {
 	if b.running != nil {
 		select {
@@ -122,7 +122,8 @@ func (b *backupCheck) isBehind() bool { return b.allowBackup() != nil }
 func (b *backupCheck) holdsVote() bool { return !b.wasSole && b.isBehind() }
 
 // allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback. It
-// returns an error if the node is behind its backups, because a new backup would make retention delete backups with newer data.
+// returns an error if the node is behind its backups. After a new backup from such a node, retention would delete the backups
+// that have the newer data.
 func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running

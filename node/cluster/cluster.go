@@ -24,7 +24,7 @@ import (
 )
 
 // Cluster is this node's member of its country's Raft cluster. All methods are safe for concurrent use. It does not own the
-// state: close the Cluster first, then the Store.
+// state: close the Cluster first, then the state.Store.
 type Cluster struct {
 	cfg           *Config
 	life          *lifecycle.Lifetime
@@ -106,8 +106,8 @@ func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, 
 }
 
 // ExpectWrite announces a write that is about to be parsed and have its signature verified. While many writes are announced, the
-// leader delays its next batch to include them. Call the returned function exactly once, before Submit, even if the write is
-// invalid.
+// leader delays its next batch to include them. The caller must call the returned function exactly once, even if the write is
+// invalid, and must do so before it calls Submit.
 func (c *Cluster) ExpectWrite() (parsed func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
@@ -180,15 +180,15 @@ func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckRepor
 	return c.comparer.Check(ctx, full)
 }
 
-// ScrubErasedData runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from the state,
-// but its bytes remain on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's file, and compacts
-// the state. A follower that lacks these entries then needs a snapshot. Writes and reads continue.
+// ScrubErasedData runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from
+// the state, but its bytes remain on disk. So the scrub truncates the Raft log through the last erasure, rewrites the log's file,
+// and compacts the state. A follower that lacks these entries then needs a snapshot. Writes and reads continue.
 //
-// Scrub returns nil only if no file still contains the erased bytes. If an open snapshot still contains them, the error names the
-// snapshot, and is of kind Unavailable.
+// ScrubErasedData returns nil only if no file still contains the erased bytes. If an open snapshot still contains them, the error
+// names the snapshot, and is of kind Unavailable.
 //
-// When the erasure is the last entry of the Raft log, only a leader can remove that entry. On any other node, Scrub fails until
-// another entry follows.
+// When the erasure is the last entry of the Raft log, only a leader can remove that entry. On any other node, the scrub fails
+// until another entry follows.
 func (c *Cluster) ScrubErasedData(ctx context.Context) error { return c.scrubber.ScrubNow(ctx) }
 
 // CheckDiskSpace returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are

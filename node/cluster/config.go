@@ -146,8 +146,8 @@ type Config struct {
 	FoundingRequested func() bool
 
 	// ListBackups returns the names of the backup files, and may be nil. A voter calls it at startup, and is put on hold if a
-	// backup is newer than its data. If series is not empty, the function needs to list only that series' files that are dated
-	// after "since".
+	// backup is newer than its data. If series is not empty, the function may omit all files except those of that series that are
+	// dated after "since".
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
 	// Runs records when this node was running. That distinguishes the backups that a test restore made from backups that hold
@@ -195,9 +195,9 @@ type Config struct {
 	// the next seal. A seal blocks writes while it adds all unsealed entries to the Merkle map.
 	MaxUnsealed uint64 `default:"8192"`
 
-	// Zone returns the root zone version that this node has verified, or zero, and whether that zone lists logKey. A leader
-	// records a zone version in the registry's log only if the zone lists that log's key. If Zone is nil, the node follows no
-	// root zone.
+	// Zone returns the root zone version that this node has verified, or zero if there is none. It also reports whether that zone
+	// lists logKey. A leader records a zone version in the registry's log only if the zone lists that log's key. If Zone is nil,
+	// the node follows no root zone.
 	Zone func(logKey string) (v registry.ZoneVersion, admitted bool)
 
 	// Version is the version of this node's software. Other nodes show it to operators.

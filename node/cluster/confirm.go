@@ -99,8 +99,8 @@ func (r *reads) handleConfirm(context.Context, peerrpc.EmptyMessage) (confirmRep
 // query, so a caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
 type termQueries struct {
 	mu sync.Mutex
-	// The waiting map lists, for each voter, the callers that wait for the next query. The map has a voter's key if and only if
-	// the voter's serve goroutine is running. The list may be empty.
+	// The map "waiting" lists, for each voter, the callers that wait for the next query. A voter is in the map if and only if its
+	// goroutine (termQueries.serve) is running. The voter's list may be empty.
 	waiting map[string][]chan<- uint64
 	closed  bool
 	serving sync.WaitGroup
@@ -142,8 +142,8 @@ func (q *termQueries) serve(name string, query func(name string) uint64) {
 	}
 }
 
-// take removes and returns the callers that wait for a voter. If there are none, it deletes the voter's key, so that the next add
-// starts a new serve goroutine.
+// take removes and returns the callers that wait for a voter. If there are none, it deletes the voter's key, so that the next
+// call to q.add starts a new q.serve goroutine.
 func (q *termQueries) take(name string) []chan<- uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -105,8 +105,8 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 // raiseInitialClusterVersion raises an empty registry to the highest cluster version, so that it needs no upgrade. It reports
 // whether establish may continue.
 //
-// It first waits until all members have confirmed that they support that version. If one does not within Config.ReportWait, the
-// registry starts at its current version, and an operator raises it later.
+// It first waits until all members have confirmed that they support that version. If a member has not confirmed within
+// Config.ReportWait, the registry starts at its current version, and an operator raises the version later.
 func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	store := l.data.State
 	isEmpty := store.NextPosition() == 0 && store.Policy() == nil
@@ -119,7 +119,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap is a process pause, which counts as only maxGap of waiting
+		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap means a process pause, and adds only maxGap to the time waited
 		if waited.Lap(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}

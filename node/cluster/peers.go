@@ -20,7 +20,7 @@ import (
 // This file diagnoses why this node cannot reach its peers, and fetches their profiles.
 
 // withNetworkCause annotates an error of kind Unavailable with the text of networkCause, and with cause.NoLeader if there is no
-// leader. It returns nil and all other errors unchanged.
+// leader. Any other error, or nil, is returned unchanged.
 func (c *Cluster) withNetworkCause(err error) error {
 	if err == nil || c.others.Alone() || !errors.Is(err, registry.Unavailable) {
 		return err
@@ -67,8 +67,9 @@ func (c *Cluster) UnreachablePeersWarning() string {
 	return c.describeOutages(names, c.cfg.ReportWait)
 }
 
-// UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. While
-// this node is too stale for bounded reads, it lists a voter as soon as that voter is unreachable, as networkCause does.
+// UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. If
+// this node is too stale for bounded reads, it does not wait that long: like networkCause, it lists every voter that is currently
+// unreachable.
 func (c *Cluster) UnreachableVoters() (total int, lost []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
