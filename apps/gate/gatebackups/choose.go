@@ -49,8 +49,8 @@ func (js *journals) add(changeFiles []changeFile) {
 	slices.SortStableFunc(js.changeFiles, backups.CompareJournalChangeFiles)
 }
 
-// addNamed adds the change file at location, which must be in c, and all earlier change files of the same journal and timeline.
-// If withLater is set, it adds the later ones too.
+// addNamed adds the change file at the given location, which must be in the catalog, and all earlier change files of the same
+// journal and timeline. If withLater is set, it adds the later ones too.
 func (js *journals) addNamed(c backups.Catalog, location string, withLater bool) error {
 	i := slices.IndexFunc(c.JournalChanges, func(p changeFile) bool { return p.Name == path.Base(location) })
 	if i < 0 {
@@ -83,10 +83,12 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
-// addOwnJournals replaces addJournals when the backup's name has no timeline. It adds the journals of the timeline given by
-// --timeline or, by default, of the timelines in served. Without the flag, it fails if js lacks entries from any other timeline:
-// only the operator knows whether they come from a test restore or from a gate whose machine was lost. If served is empty and
-// changesNothing is set (for a plan or a test restore), it warns instead of failing.
+// addOwnJournals is used instead of addJournals when the backup's name has no timeline. It adds the journals of the timeline
+// given by --timeline or, by default, of the timelines that the gate has served.
+//
+// Without --timeline, it fails if js lacks entries from any other timeline: only the operator knows whether those entries come
+// from a test restore or from a gate whose machine was lost. For a plan or a test restore (changesNothing) with no served
+// timelines, it only warns.
 func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
@@ -172,8 +174,8 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 		"If that gate served your customers, repeat the command with %s", backups.FormatTimelines(others), without, with)
 }
 
-// warnOfPlainCopies warns about each plain journal copy, such as 0.14.0 wrote, whose journal has no change files. A restore does
-// not select plain copies automatically, because they do not say which provider they belong to.
+// warnOfPlainCopies warns about each plain journal copy, such as those that 0.14.0 wrote, whose journal has no change files. A
+// restore does not select plain copies automatically, because they do not say which provider they belong to.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	stored := byJournal(c.JournalChanges)
 	for _, f := range c.UnencryptedJournalCopies() {

@@ -8,8 +8,8 @@ import (
 )
 
 // ExpiredChangeFiles returns the change files that may be deleted. A file in the newest backup's timeline expires if no restore
-// needs it and it predates the oldest backup of that series. Any other timeline expires as a whole, once it has no backups left
-// and all its change files predate the provider's oldest backup.
+// needs it and it predates the oldest backup in the newest backup's series. Any other timeline expires as a whole, once it has no
+// backups left and all its change files predate the provider's oldest backup.
 func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, newest backups.Backup) []changeFile {
 	owner := backups.SeriesOwner(newest.Series)
 	oldestOfSeries := newest.Time
@@ -46,8 +46,8 @@ func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, ne
 }
 
 // unneededChangeFiles returns the change files of one journal that are older than cutoff. It leaves out any that a later file
-// builds on or that a restore would read. A journal's last copy thus never expires: file names do not show whether the gate is
-// still in use.
+// builds on or that a restore would read. A journal's last copy thus never expires. That is intended, because file names do not
+// show whether the gate is still in use.
 func unneededChangeFiles(changeFiles []changeFile, cutoff time.Time) []changeFile {
 	tree := linkChangeFiles(changeFiles)
 	kept := backups.FilterJournalChangeFiles(tree.changeFiles, func(p changeFile) bool { return !p.Time.Before(cutoff) })

@@ -107,7 +107,7 @@ func displaces(p, older changeFile) bool {
 	return p.Whole || !older.Whole
 }
 
-// before yields the change files that make up the journal up to end, in reverse order.
+// The "before" method yields, in reverse order, the change files that make up the journal up to the given position.
 func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 	return func(yield func(changeFile) bool) {
 		p, found := t.ending[end]
@@ -118,8 +118,8 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 }
 
 // FindChangeFileAheadOfJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
-// none. It checks the named files and runs.BackupNewerThanData. It skips files from other timelines, files dated in the future, and
-// files whose time runs.IsExpectedBackupTime accepts.
+// none. It checks the named files, and the file that runs.BackupNewerThanData names. It skips files from other timelines, files
+// dated in the future, and files whose time runs.IsExpectedBackupTime accepts.
 func FindChangeFileAheadOfJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
 	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.BackupNewerThanData()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {

@@ -308,7 +308,8 @@ func TestRestoreRequiresTimelineFlagIfJournalsAreAmbiguous(t *testing.T) {
 	f.choice.Until = f.now.Add(-3 * time.Minute)
 	f.expectRefusal("--replay")
 
-	// A new change file shows that the first gate is still running, so the other gate was a test restore.
+	// A new change file shows that the first gate is still running. The other gate's timeline must therefore come from a test
+	// restore.
 	f.copy(firstGate, "14")
 	f.expectRefusal("--replay")
 	f.choice.Until = time.Time{}

@@ -93,7 +93,7 @@ func NewRestorePlan(ctx context.Context, ch *backups.RestoreSelector, gate Optio
 	if len(needed) == 0 && len(p.Journals) == 0 {
 		needed = p.Copies
 	}
-	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // the journal's change files are more recent
+	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // drop a plain copy if the journal's change files are more recent
 		return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == plain.ID })
 	})
 	p.Accept = OldestCopyTime(append(needed, p.plain...))
@@ -163,7 +163,7 @@ func (p *RestorePlan) chooseBackup(ctx context.Context) error {
 func (p *RestorePlan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
 
 // checkIsOwn returns an error if there are several timelines and the latest may not be this gate's. A test restore could have
-// created it while the gate was down.
+// created that timeline while the gate was down.
 func (p *RestorePlan) checkIsOwn(plan backups.Plan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
@@ -180,8 +180,8 @@ func (p *RestorePlan) checkIsOwn(plan backups.Plan) error {
 	return nil
 }
 
-// withFurtherChangeFiles returns c plus the change files that it finds in the gate's backup-dir and next to each plain journal
-// copy. Without those files, restoring a backup that was copied elsewhere would undo later erasures.
+// withFurtherChangeFiles returns c plus the change files in the gate's backup-dir and next to each plain journal copy. Without
+// those files, restoring a backup that was copied elsewhere would undo later erasures.
 func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
 	if more := ch.ListBackupDir(ctx, c); len(more.JournalChanges) > 0 {
@@ -268,8 +268,8 @@ func (p *RestorePlan) addJournalsBeside(c backups.Catalog, b backups.Backup) err
 }
 
 // bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest files. If
-// the gate keeps the files on its own disk, backups without file content are skipped. If it is not known where the gate keeps
-// them, p.Alternative is set to the newest backup with file content.
+// the gate keeps the files on its own disk, backups without file content are skipped. If it is not known where the gate keeps the
+// files, p.Alternative is set to the newest backup with file content.
 func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
@@ -298,7 +298,7 @@ func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	return best
 }
 
-// addJournal adds a journal to the plan. location names either a live journal or one change file of a stored journal.
+// addJournal adds a journal to the plan. The location names either a live journal or one change file of a stored journal.
 func (p *RestorePlan) addJournal(ctx context.Context, location string) error {
 	if backups.IsJournalChangeFile(path.Base(location)) {
 		catalog, err := p.choice.List(ctx, backups.ParentLocation(location))
@@ -356,9 +356,9 @@ func (p *RestorePlan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
 
-// distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy, or if a
-// stored copy has entries that it lacks. So a rolled-back journal stays incomplete even after it outgrows the stored copy. The
-// operator can override this with AcceptJournalCopyFlag.
+// distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy, or if it
+// lacks entries that a stored copy has. A rolled-back journal lacks such entries even after it has grown longer than the stored
+// copy. The operator can override this with AcceptJournalCopyFlag.
 func (p *RestorePlan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // if this is not a journal, the replay will report it
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })

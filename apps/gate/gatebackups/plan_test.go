@@ -145,7 +145,7 @@ func TestRestoreChoosesLatestBackupWithinSameSecond(t *testing.T) {
 	})
 }
 
-// The gate's change files hold the entries 1 and 2. The backup's name has no timeline, so the restore cannot tell from it which
+// The gate's change files hold the entries 1 and 2. The backup's name has no timeline, so it does not tell the restore which
 // journals to replay.
 func TestRestoreDoesNotGuessJournalsIfBackupLacksTimeline(t *testing.T) {
 	testRestore := backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
@@ -259,8 +259,8 @@ func TestRestoreDoesNotDefaultToTestRestoreTimeline(t *testing.T) {
 	_, err := f.plan(Options{IsTestRestore: true})
 	check(t, err)
 
-	// The operator need not choose if the gate ran on the latest timeline. The same holds if its timeline has no backup yet, as
-	// happens just after a restore.
+	// The operator need not choose if the gate ran on the latest timeline. The same holds if the gate's timeline has no backup
+	// yet, as happens just after a restore.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
 		_, err := f.plan(Options{ServedTimelines: []string{served}})
 		check(t, err)

@@ -18,7 +18,7 @@ import (
 // This file stores the next change file of a gate's revocation journal.
 
 // wholeEvery is the longest interval between complete copies of a journal. It limits how many change files SaveJournal must list,
-// even if the gate makes no nightly backups. The second gate on a shared store is such a gate.
+// even for a gate that makes no nightly backups, such as the second gate on a shared store.
 const wholeEvery = 26 * time.Hour
 
 // JournalSource describes the live revocation journal that SaveJournal backs up.
@@ -31,8 +31,8 @@ type JournalSource struct {
 	// stopped.
 	Compare func(path string) error
 
-	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. Otherwise a
-	// forgotten backup timer would keep extending a dead timeline, which would overlap with its successor.
+	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. This rule keeps
+	// a forgotten backup timer from extending a dead timeline, which would then overlap with its successor.
 	Stopped bool
 
 	// Incomplete means that File may lack entries that the gate has acknowledged. A change file is then stored only if the

@@ -22,7 +22,7 @@ func (u *underWay) add(n int) {
 	u.count += n
 }
 
-// between waits until no lookup is in flight, then runs f while blocking new lookups.
+// The "between" method waits until no lookup is in flight, and then runs f while blocking new lookups.
 func (u *underWay) between(f func()) error {
 	return testkit.Poll(context.Background(), testkit.WaitTimeout, testkit.ErrorUnless("the end of the gates' look-ups", func() bool {
 		u.mu.Lock()

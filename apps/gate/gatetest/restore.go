@@ -17,14 +17,14 @@ func NewWithRestorableRegistry(t testing.TB) *World {
 	return w
 }
 
-// SnapshotRegistry returns a snapshot of the registry, for Restore.
+// SnapshotRegistry returns a snapshot of the registry, for RestoreRegistry.
 func (w *World) SnapshotRegistry() *rogue.Registry {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.registry.Fork()
 }
 
-// RestoreRegistry rolls the registry back to a snapshot from Backup, and starts a new timeline.
+// RestoreRegistry rolls the registry back to a snapshot from SnapshotRegistry, and starts a new timeline.
 func (w *World) RestoreRegistry(backup *rogue.Registry) {
 	w.settle()
 	w.publish(func() { w.registry = w.registry.RestoreFromBackup(backup) })

@@ -105,8 +105,8 @@ func (v *Vault) WaitIdle() {
 	}
 }
 
-// Client discovers the gate, and returns a client for it. The client's clock does not follow World.AdvanceClock, so get a new client
-// after calling that.
+// Client discovers the gate, and returns a client for it. The client's clock does not follow World.AdvanceClock, so get a new
+// client after advancing the clock.
 func (v *Vault) Client() *vault.Gate {
 	v.w.T.Helper()
 	g, err := vault.Discover(v.w.T.Context(), v.ID, &v.Record.Record, v.w.Transport)

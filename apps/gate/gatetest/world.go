@@ -35,8 +35,8 @@ const (
 	Purpose   = dpv.PurposePrefix + "ServicePersonalisation"
 )
 
-// World is a test environment with one country's registry and an adjustable clock. Only Now and Lookups are safe for concurrent
-// use.
+// World is a test environment with one country's registry and an adjustable clock. Only Now and LookupCount are safe for
+// concurrent use.
 type World struct {
 	T         testing.TB
 	Trust     resolver.Trust
@@ -187,7 +187,7 @@ func (w *World) Resolver() *resolver.Resolver {
 // registry otherwise lacks.
 const EventStreamFaultID registry.ID = "events"
 
-// SetFault makes fault handle the registry's lookups of one record. A nil fault restores normal responses.
+// SetFault makes the given handler serve the registry's lookups of one record. A nil handler restores normal responses.
 func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -295,7 +295,8 @@ func (w *World) CompanyWithDomain(domain string, most *registry.Bounds) Organisa
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }
 
-// CompanyNamed registers a company with the given name. It exists because this registry cannot rename an organisation.
+// CompanyNamed registers a company with the given name. A test cannot set the name later, because the fake registry cannot rename
+// an organisation.
 func (w *World) CompanyNamed(name string) Organisation {
 	return w.organisation(registry.Record{Name: name, Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases}}}})

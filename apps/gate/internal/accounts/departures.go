@@ -24,7 +24,8 @@ const maxAbsences = 24
 // and end. The end is 0 while the customer is away.
 func (c CustomerRow) HasLeftVault() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// SetCustomerAway records that a customer left (away) or came back at the given time. It does nothing if that state is already recorded.
+// SetCustomerAway records that a customer left (if away is true) or came back at the given time. It does nothing if that state is
+// already recorded.
 func SetCustomerAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
@@ -50,7 +51,7 @@ const (
 	// a store walk.
 	departureWorkers = 64
 
-	// skipUnreachable is how long a walk skips a country's customers after its registry has failed to respond.
+	// skipUnreachable is how long a walk skips a country's customers after that country's registry has failed to respond.
 	skipUnreachable = time.Minute
 )
 
@@ -64,9 +65,9 @@ type DepartureChecker struct {
 	unreachable sync.Map // maps a country to the time.Time at which its registry last failed to respond
 }
 
-// CheckEachCustomer visits the customers in passport order, starting after the given passport. It updates each customer's absences, and calls
-// fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with unchecked set. Each stops at the first
-// error, and holds one page of customers in memory at a time.
+// CheckEachCustomer visits the customers in passport order, starting after the given passport. It updates each customer's
+// absences, and calls fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with unchecked set.
+// CheckEachCustomer stops at the first error, and holds one page of customers in memory at a time.
 func (d *DepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)

@@ -136,8 +136,8 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 // invitationsAfter returns the next page of invitations after the given hash, as a map keyed by hash. It skips damaged rows. It
 // also returns the hash at which the page ends, or "" if this is the final page.
 func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow, last string) {
-	// An invitation may have only one of its two rows, so scan both prefixes. The page ends where the first of the two scans
-	// ends, in key order.
+	// An invitation may have only one of its two rows, so scan both prefixes. The two scans can end at different keys, and the
+	// page ends at the smaller one.
 	infos := rows.Scan[rows.RawValue](t, rows.PrefixInvitationInfo, after, rows.PageSize)
 	end := ""
 	if len(infos) == rows.PageSize {
@@ -263,8 +263,8 @@ var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 var ErrInvalidInvitationCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
-// AdmitCustomer checks that the passport with account a may create a folder. For a new or removed customer, it redeems the
-// invitation code and applies the invitation's profile. If the gate does not require invitations, an invalid code is ignored.
+// AdmitCustomer checks that a passport, whose account is given, may create a folder. For a new or removed customer, it redeems
+// the invitation code and applies the invitation's profile. If the gate does not require invitations, an invalid code is ignored.
 func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
 		return rows.ErrCustomerBlocked

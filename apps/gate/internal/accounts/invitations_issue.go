@@ -50,8 +50,8 @@ func (r InvitationRequest) matches(row InvitationRow) bool {
 }
 
 // hasFolders is the value of the rows.PrefixInvitation row for an invitation that carries folders. That row normally holds the
-// expiry time. A 0.21.0 gate cannot decode this value, so it fails the request instead of admitting the customer without the
-// folders.
+// expiry time. A 0.21.0 gate cannot decode hasFolders as a time, so it fails the request instead of admitting the customer
+// without the folders.
 const hasFolders = "has folders"
 
 // listedAccount is an entry in the account index. It holds the hash of the account's latest invitation, and the ID of the last
@@ -129,7 +129,7 @@ func (is *Invitations) ExistsForAccountLabel(t *rows.Txn, label string) bool {
 	return found
 }
 
-// latestOf returns an account's latest invitation, if that is open or redeemed.
+// latestOf returns an account's latest invitation, if that invitation is open or redeemed.
 func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, row InvitationRow, found bool) {
 	if !t.Get(accountKey(label), &last) {
 		return last, row, false

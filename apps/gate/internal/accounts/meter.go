@@ -120,8 +120,8 @@ func (m *UsageMeter) MonthlyStorageScan() storewalk.Pass {
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyStorageScanStages}
 }
 
-// MonthDueForStorageScan returns the current month if MonthlyStorageScan still has to run for it. It returns "" if the pass has finished, or if no
-// registry proof has yet confirmed that the month has begun.
+// MonthDueForStorageScan returns the current month if MonthlyStorageScan still has to run for it. It returns "" if this month's
+// scan has finished, or if no registry proof has yet confirmed that the month has begun.
 func (m *UsageMeter) MonthDueForStorageScan(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
 	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months
@@ -141,7 +141,7 @@ func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // Held includes the trash
-				m.Add(registry.ID(e.Key), 0, 0) // no traffic, but Save then writes the month's row with its peak
+				m.Add(registry.ID(e.Key), 0, 0) // adds no traffic, but makes Save write the month's row with its peak
 			}
 		}
 		return m.Save(ctx)
@@ -152,8 +152,8 @@ func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
 	return []storewalk.Stage{record, finish}
 }
 
-// RecordPeakStorage records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyStorageScan has
-// already finished.
+// RecordPeakStorage records how many bytes a customer stores, before a purge lowers that number. It does nothing if this month's
+// MonthlyStorageScan has already finished.
 func (m *UsageMeter) RecordPeakStorage(ctx context.Context, holder registry.ID) error {
 	if month, err := m.MonthDueForStorageScan(ctx); month == "" {
 		return err

@@ -55,7 +55,7 @@ type CustomerRow struct {
 	Profile Profile
 	Since   int64 // when the customer joined, in Unix microseconds; 0 if an earlier release admitted them
 
-	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
+	Away [][2]int64 `cbor:",omitempty"` // absences as [start, end], oldest first; the end is 0 while the customer is away
 }
 
 // FailClosed zeroes a row that cannot be decoded, so the customer gets the gate's default quota.
@@ -91,9 +91,9 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 	return Quota{l, holder, now}
 }
 
-// CheckGrowth returns an error if adding growth to an account would exceed the quota. Live data must stay within the limit, and
-// live data plus trash within twice the limit. If only the second rule is broken, the error's text and its RetryAfter say when
-// enough trash will have been purged.
+// CheckGrowth returns an error if the given growth would take an account over its quota. Live data must stay within the limit,
+// and live data plus trash within twice the limit. If only the second rule is broken, the error's text and its RetryAfter say
+// when enough trash will have been purged.
 func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {

@@ -97,8 +97,8 @@ type listedFile struct {
 	File rows.File
 }
 
-// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files omits the damage rows, because
-// backUpBlobs checks each file again.
+// backUpRows writes the rows to the frame writer, and a listedFile for each blob to the "names" writer. A backup with files omits
+// the damage rows, because backUpBlobs checks each file again.
 func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
@@ -137,8 +137,8 @@ func omittedFromBackup(key string, withFiles bool) bool {
 	return withFiles && strings.HasPrefix(key, rows.PrefixDamage)
 }
 
-// backUpBlobs copies each blob listed in names. For a damaged blob, it copies what remains, and writes a damage row before the
-// blob's last frame. The damage row tells a restore not to overwrite a better copy in the target store.
+// backUpBlobs copies each blob that backUpRows has listed. For a damaged blob, it copies what remains, and writes a damage row
+// before the blob's last frame. The damage row tells a restore not to overwrite a better copy in the target store.
 func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err

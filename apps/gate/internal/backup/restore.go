@@ -294,8 +294,8 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 }
 
 // isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such
-// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. Only these jobs are due more than an
-// hour ahead, which distinguishes them from other blob deletions.
+// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. They are recognised by their due
+// time: no other blob deletion is due more than an hour ahead.
 func (r *restore) isUploadJob(key string) bool {
 	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {

@@ -128,8 +128,8 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 			return n, nil
 		}
 
-		// The whole blob has been read. Let the store commit it, unless that would overwrite an existing copy with one that may
-		// be damaged.
+		// The whole blob has been read. Let the store commit it, unless the blob may be damaged and would overwrite an existing
+		// copy.
 		matchesRow := b.hash == nil || hex.EncodeToString(b.hash.Sum(nil)) == b.want
 		if b.damaged != b.name && matchesRow {
 			return 0, io.EOF
@@ -168,7 +168,7 @@ func (b *blobFrames) nextPart(ctx context.Context) error {
 type digestList struct {
 	lines spool.Spool // lines of the form "BLOB DIGEST", all in the spool's part 0
 
-	pull func() (string, bool) // set by the first call of next
+	pull func() (string, bool) // set on the first call of the "next" method
 	stop func()
 }
 

@@ -113,7 +113,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 			needed[id] = true
 		}
 	}
-	if r.backupJournal != "" { // always needed: a gate whose store is full writes no heartbeats
+	if r.backupJournal != "" { // needed even without a recent heartbeat: a full store cannot save one
 		needed[r.backupJournal] = true
 	}
 

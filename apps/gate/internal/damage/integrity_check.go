@@ -48,8 +48,8 @@ func (s *IntegrityCheck) CheckAllFiles(ctx context.Context) (failure error) {
 	}
 }
 
-// page checks the next batch of rows after the given key. It returns the key of the last row checked, or "" if no row was left.
-// If a row's check fails, page stops there but treats the row as done, so that one file cannot block the pass.
+// The page method checks the next batch of rows after the given key. It returns the key of the last row checked, or "" if no row
+// was left. If a row's check fails, the method stops at that row but treats it as done, so that one file cannot block the pass.
 func (s *IntegrityCheck) page(ctx context.Context, after string) (string, error) {
 	// The prefixes must be listed in key order.
 	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} {
@@ -128,8 +128,8 @@ func (s *IntegrityCheck) checkRow(ctx context.Context, key string, value, buffer
 	return nil
 }
 
-// addChecksum adds a checksum to a row that lacks one, by rewriting the row. If the row is damaged, it only logs that. The lock
-// callback returns the name of the lock that guards the row.
+// addChecksum adds a checksum to a row that lacks one, by rewriting the row. A damaged row is only logged. The lock callback
+// returns the name of the lock that guards the row.
 func addChecksum[V any](ctx context.Context, s *IntegrityCheck, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := rows.DecodeRow(key, value, &row); err != nil {

@@ -77,7 +77,7 @@ func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	return p
 }
 
-// with returns a copy of c that uses another deleter.
+// The "with" method returns a copy of c that uses another deleter.
 func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
 	other := *c
 	other.Deleter = deleter
@@ -122,7 +122,7 @@ func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
 	})
 }
 
-// load returns the erasures in a queue that are tagged with goal, or all if goal is empty.
+// load returns the erasures in a queue that are tagged with the given goal, or all erasures if the goal is empty.
 func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
 	batch := erasureBatch{}
 	err := rows.Each(ctx, c.Store, queue, func(key string, w QueuedErasure) error {
@@ -145,7 +145,7 @@ func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ s
 	return nil
 }
 
-// times maps each customer's alias to the time of their latest erasure.
+// The "times" method maps each customer's alias to the time of their latest erasure.
 func (b erasureBatch) times() map[string]int64 {
 	times := map[string]int64{}
 	for _, w := range b {

@@ -32,7 +32,7 @@ type Eraser struct {
 }
 
 // Erase blocks a customer, ends their grants, and removes their rows and upstream folders. It schedules jobs that delete their
-// blobs, and queues the scan for residual data. known is false if the store has no such customer.
+// blobs, and queues the scan for residual data. The first result is false if the store has no such customer.
 //
 // If the error is grants.ErrUndecided, the files are deleted, but the grants and the empty folders remain until a job can verify
 // the passport with its registry.
@@ -138,7 +138,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	if search && !found {
 		origin := files.NameOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
 		orphans, err := er.Orphans.Find(ctx, origin.Matches)
-		if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot be listed has no orphans
+		if errors.Is(err, errors.ErrUnsupported) { // orphans cannot be found at an upstream that cannot be listed
 			return false, nil
 		}
 		if len(orphans) == 0 {
@@ -153,9 +153,9 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	})
 }
 
-// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. That can happen for blobs: jobs
-// delete them, and a gate suspends those jobs while it may be running on a copy of its database. Upstream files need no job,
-// because the provider's request deletes them directly.
+// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. Only blobs are affected: they are
+// deleted by jobs, which a gate suspends while it may be running on a copy of its database. Upstream files need no job, because
+// the provider's request deletes them directly.
 func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 	return er.Deleter.ForOperatorRequest().CheckAllowed(ctx)
 }

@@ -36,9 +36,9 @@ type erasure struct {
 	replayed bool
 }
 
-// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is still live
-// after the journal replay shows that the original erasure was still waiting to verify the passport. In that case, Replay removes
-// only the files, and leaves the rest to a job.
+// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is
+// still live after the journal replay shows that the original erasure was still waiting to verify the passport. In that case,
+// ReplayErasure removes only the files, and leaves the rest to a job.
 func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
@@ -118,7 +118,7 @@ func (e erasure) dropFilesBatch(t *rows.Txn) (done bool) {
 func (e erasure) dropTrashBatch(t *rows.Txn) bool {
 	prefix := rows.PrefixTrash + string(e.holder) + "/"
 	for _, d := range rows.Scan[rows.TrashItem](t, prefix, "", rows.PageSize) {
-		if d.Value.File.Blob != "" { // otherwise the item is a whole folder
+		if d.Value.File.Blob != "" { // an item without a blob is a whole folder
 			e.trash.ReleaseFileStorage(t, e.holder, d.Value.File)
 		}
 	}
@@ -143,7 +143,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 	if ownFolders := t.FoldersOf(e.holder); len(ownFolders) > 0 {
 		p := ownFolders[0]
 
-		// First delete the damage rows of the folder's files. When none is left, delete the folder itself.
+		// First delete the damage rows of the folder's files. When no such row is left, delete the folder itself.
 		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
 			e.trash.PurgeFolderBatch(t, p)
 		}
@@ -215,7 +215,8 @@ func (e erasure) dropAccount(t *rows.Txn) {
 			t.ForgetLeftoverFolder(e.holder, remains.Key)
 		}
 	}
-	if e.replayed { // the original erasure may have missed a folder; the journal releases the claims of the rest
+	// The original erasure may have missed a folder, so reserve all of them. The journal releases the folders that were deleted.
+	if e.replayed {
 		for _, c := range t.ClaimsOf(e.holder) {
 			c.Reserved = true
 			t.PutClaim(c)

@@ -12,7 +12,7 @@ import (
 
 // This file holds the stages of Cleanup that scan the file storage.
 
-// origins returns a set that matches the blob and folder names generated for the customers in batch.
+// origins returns a set that matches the blob and folder names generated for the batch's customers.
 func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.NameOwnerSet, error) {
 	var storeRow rows.StoreInfo
 	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)

@@ -30,7 +30,7 @@ type Backend interface {
 	// return a file or folder with another name, as can happen at a case-insensitive upstream. If the target does not exist,
 	// either result is allowed.
 	hasExactName(ctx context.Context, at rows.FileLocation) (bool, error)
-	// Write serves a holder's PUT or DELETE of a file. body is nil for a DELETE.
+	// Write serves a holder's PUT or DELETE of a file. The body is nil for a DELETE.
 	Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error
 	// add stores a new file, and keeps it only if done.commit succeeds.
 	add(ctx context.Context, at rows.FileLocation, body *uploads.Upload, done *completion) error
@@ -39,7 +39,7 @@ type Backend interface {
 	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemain if it cannot
 	// confirm that the files are gone.
 	ClearFolder(ctx context.Context, p rows.Folder) error
-	// has reports whether a file or a non-empty folder exists under exactly this name.
+	// The "has" method reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at rows.FileLocation) (bool, error)
 	// isEmpty reports whether a customer's folder has no files.
 	isEmpty(ctx context.Context, p rows.Folder) (bool, error)

@@ -202,7 +202,7 @@ func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.File
 	return nil
 }
 
-// preconditions evaluates the conditions of a write by RFC 9110, section 13. old is nil if there is no such file.
+// preconditions evaluates the conditions of a write by RFC 9110, section 13. The old file is nil if there is none.
 func preconditions(h http.Header, old *rows.File) error {
 	if changedSinceRead(h, old) {
 		return grant.Errorf(vault.Precondition, "the file has changed or is gone: read it again")
@@ -251,7 +251,8 @@ func (s *BlobBackend) add(ctx context.Context, at rows.FileLocation, body *uploa
 // put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a crash
 // leaves nothing behind.
 //
-// The argument "given" is the modification time that the holder set, or nil. "check" is the precondition, and "done" may be nil.
+// The argument "given" is the modification time that the holder set, or nil. The argument "check" is the precondition, and "done"
+// may be nil.
 func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploads.Upload, given *int64, check func(old *rows.File) error,
 	done *completion) (rows.File, error) {
 	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
@@ -373,7 +374,7 @@ func (s *BlobBackend) delete(ctx context.Context, at rows.FileLocation, check fu
 
 func (s *BlobBackend) remove(ctx context.Context, at rows.FileLocation) error {
 	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		// Move the live version to the trash, and then drop all of the file's versions from there.
+		// Move the live version to the trash, and then drop all of the file's versions from the trash.
 		if t.File(at) != nil {
 			s.Trash.ReplaceFile(t, at, nil, rows.Usage{})
 		}

@@ -67,7 +67,7 @@ func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.FileLoc
 	return p.toUpstream(ctx, at)
 }
 
-// delete deletes a file. check is the precondition, and may be nil.
+// delete deletes a file. The last argument checks the precondition, and may be nil.
 func (p UpstreamBackend) delete(ctx context.Context, at rows.FileLocation, check func(*upstream.File) error) error {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
@@ -105,8 +105,8 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	return checked.err
 }
 
-// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only if verify confirms that the upstream has not lost its disk.
-// Forward sends no body with these statuses.
+// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only if the verify method confirms that the upstream has not lost
+// its disk. The proxy sends no body with these statuses.
 type checkedAbsence struct {
 	http.ResponseWriter
 	verify func() error
@@ -295,7 +295,7 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 		return doubt
 	}
 
-	// Forget the folder first, so that verify does not mistake its absence for a lost disk.
+	// Forget the folder first, so that the verify method does not mistake the folder's absence for a lost disk.
 	err = p.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err

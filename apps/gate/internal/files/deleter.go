@@ -24,7 +24,8 @@ type Deleter struct {
 	backend   Backend
 }
 
-// NewDeleter returns a deleter that deletes only while mayDelete returns nil. Exactly one of blobs and up must be set.
+// NewDeleter returns a deleter that deletes only while mayDelete returns nil. Exactly one of the blob storage and the upstream
+// client must be non-nil.
 func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *upstream.Client, backend Backend) *Deleter {
 	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: up, backend: backend}
 }
@@ -91,8 +92,8 @@ func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
 	return err
 }
 
-// CheckEmpty reports whether a folder has no files. At an upstream it needs permission to delete, because listing the folder also
-// deletes old scratch files.
+// CheckEmpty reports whether a folder has no files. At an upstream, the gate must be allowed to delete, because listing the
+// folder also deletes old scratch files.
 func (d *Deleter) CheckEmpty(ctx context.Context, p rows.Folder) (empty bool, _ error) {
 	if !d.UsesUpstream() {
 		return d.backend.isEmpty(ctx, p)

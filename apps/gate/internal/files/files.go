@@ -45,8 +45,8 @@ func (fs *Service) Locate(ctx context.Context, holder registry.ID, route string)
 	return at, err
 }
 
-// Append stores a company's upload as a new file, and generates the name if name is empty. The grant is checked again in the same
-// transaction that writes the receipt, under the holder's lock.
+// Append stores a company's upload as a new file, and generates a file name if none is given. The grant is checked again in the
+// same transaction that writes the receipt, under the holder's lock.
 func (fs *Service) Append(ctx context.Context, a *grants.Access, name string,
 	body *uploads.Upload) (at rows.FileLocation, receipt string, _ error) {
 	limits := fs.Limits

@@ -84,7 +84,7 @@ func (s NameOwnerSet) Add(customer, period string) {
 }
 
 // Matches reports whether a name encodes one of the owners. Each name has its own salt, so every call computes one hash per
-// customer. The loop therefore avoids allocations.
+// customer. That loop is hot, so it avoids allocations.
 func (s NameOwnerSet) Matches(name string) bool {
 	if !(NameOwner{Provider: s.provider}).Matches(name) {
 		return false

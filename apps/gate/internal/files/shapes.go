@@ -27,7 +27,7 @@ func ServeFilteredByShape(w http.ResponseWriter, r *http.Request, backend Backen
 		if !p.Shows(at.Name) {
 			return rows.ErrNoFile
 		}
-		// A storage server that ignores case could otherwise serve a file that p does not cover.
+		// Check the exact name, because a storage server that ignores case could serve a file that p does not cover.
 		exact, err := backend.hasExactName(ctx, at)
 		if err != nil {
 			return err
@@ -73,8 +73,8 @@ func listShapeFolder(ctx context.Context, backend Backend, at rows.FileLocation,
 	return l, err
 }
 
-// listShapes lists the top level of a strand's folder. It includes a shape's subfolder only if p covers a file in it. Otherwise
-// the listing would reveal that there are records from earlier months.
+// listShapes lists the top level of a strand's folder. It includes a shape's subfolder only if p covers a file in that subfolder,
+// so that the listing does not reveal that there are records from earlier months.
 func listShapes(ctx context.Context, backend Backend, at rows.FileLocation, p grant.Permission,
 	q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {

@@ -76,8 +76,8 @@ func resolveBelow(ctx context.Context, backend Backend, folder rows.FileLocation
 	return name, false, nil
 }
 
-// normalizeMixed converts each path segment to NFC, unless it is entirely in NFD. Afterwards no segment mixes the two forms, so
-// resolveBelow can find it whichever form a client sends.
+// normalizeMixed converts each path segment to NFC, unless the segment is entirely in NFD. Afterwards no segment mixes the two
+// forms, so resolveBelow can find each segment whichever form a client sends.
 func normalizeMixed(name string) string {
 	parts := strings.Split(name, "/")
 	for i, part := range parts {

@@ -17,9 +17,9 @@ import (
 // UpstreamFolders tracks customers' folders at the upstream, in order to detect data loss there. An upstream that has lost its
 // disk looks like one with no files, and the gate must not tell customers that their files do not exist.
 //
-// So the gate records in its own store which customers' folders it has seen at the upstream, and when. If the upstream has none
-// of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time, and
-// the gate then ignores folders seen before that time.
+// To tell the two apart, the gate records in its own store which customers' folders it has seen at the upstream, and when. If the
+// upstream has none of these folders, the gate refuses to use the upstream. A provider whose files are really lost sets
+// gate.Config.AcceptLoss to a time, and the gate then ignores folders seen before that time.
 type UpstreamFolders struct {
 	Vault  *upstream.Client
 	Store  rows.Store
@@ -48,7 +48,7 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string,
 			scanned += len(next)
 			for _, e := range next {
 				// The row e records when the folder e.Key was seen at the upstream. Expect that folder only if the customer still
-				// has it, because earlier releases delete a folder's own row but leave this one behind.
+				// has it, because earlier releases leave e behind when they delete a folder.
 				var p rows.Folder
 				after = e.Key
 				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixStrandFolder+e.Key, &p) && p.Deleted == "" {

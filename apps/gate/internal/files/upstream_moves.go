@@ -27,15 +27,15 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, n
 		stored = append(stored, vault.StoredName(name))
 	}
 
-	// The folder may vanish with its last file, and verify must not mistake that for a lost disk.
+	// The folder may vanish with its last file, and the verify method must not mistake that for a lost disk.
 	if err := u.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + p.Path}); err != nil {
 		return err
 	}
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
 }
 
-// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. It returns an error for remaining files
-// only if the wallet claims to have copied everything and the folder is not yet deleted. Otherwise it just logs them.
+// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error only if the
+// wallet claims to have copied everything and the folder is not yet deleted. In all other cases they are just logged.
 func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, p rows.Folder, copied vault.Copied) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {

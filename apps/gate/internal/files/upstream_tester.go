@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// These set how long a test result is cached. It is kept only in memory, since a restart often changes the upstream. A
-	// failure expires quickly, so that a repair needs no restart.
+	// These constants set how long a test result is cached. The result is kept only in memory, since a restart often changes the
+	// upstream. A failure expires quickly, so that a repair needs no restart.
 	keepPassedTest = 7 * 24 * time.Hour
 	keepFailedTest = time.Minute
 
@@ -176,7 +176,7 @@ func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) erro
 }
 
 // CheckDeletionAllowed is like CheckMoveAllowed, but for a holder's deletion of a folder. If the upstream is too full to be
-// tested, it refuses only a deletion that ends a move, because a move relies on complete listings. If the upstream has no
+// tested, only a deletion that ends a move is refused, because a move relies on complete listings. If the upstream has no
 // listings at all, deletion is allowed, because no move can have relied on them.
 func (u UpstreamFolders) CheckDeletionAllowed(ctx context.Context, p rows.Folder) error {
 	err := u.resultForHolder(ctx, p.Path)

@@ -105,8 +105,8 @@ func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error)
 }
 
 // RequireActivePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the
-// passport already has the folder. After a restore, an erasure may require the provider to confirm a folder's owner, and this
-// exception allows that even for a closed passport.
+// passport already has the folder. This exception lets the provider confirm a folder's owner even for a closed passport, as an
+// erasure may require after a restore.
 func (ps *Service) RequireActivePassport(ctx context.Context, id registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
@@ -311,7 +311,7 @@ func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 		}
 	}
 
-	// Purge the row directly. After a restore with an incomplete journal, Bin.Purge would wait for days.
+	// Purge the row directly. Bin.Purge is not used, because it would wait for days after a restore with an incomplete journal.
 	for done := false; !done; {
 		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			var current rows.Folder

@@ -96,14 +96,16 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, i
 	return holderView(&p, holder.Party), created, err
 }
 
-// add stores a new folder if the quota allows it, and makes its holder, whose account is a, a customer.
+// add stores a new folder if the quota allows it, and makes the folder's holder a customer. The account argument is that
+// holder's.
 func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
-	// A restore replays the holder's deletions from the revocation journal, where the account's counter numbers them. Record the
-	// current number in Act, so that the replay skips the deletion of an earlier folder at this path.
+	// A restore replays the holder's deletions from the revocation journal, in which each deletion is numbered with the account's
+	// counter. Record the counter's current value in Act, so that the replay skips the deletion of an earlier folder at this
+	// path.
 	p.Act = a.Counter
 
 	if a.Erasing {
@@ -130,8 +132,8 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	return nil
 }
 
-// StoreDisclosure stores the disclosure of a folder's strand, and submits an acceptance if the strand is public. d is the parsed form of
-// text.
+// StoreDisclosure stores the disclosure of a folder's strand, and submits an acceptance if the strand is public. The caller
+// passes the disclosure both parsed and as text.
 func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.ResolvedRecord, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
 	var p rows.Folder
@@ -149,7 +151,7 @@ func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.Resolved
 			p.Frozen = false
 		}
 
-		// The strand cannot be accepted before the record has it, so try again later.
+		// The strand cannot be accepted before the holder's record lists it, so try again later.
 		if strand.Public && !strand.In(holder.Record) {
 			t.ScheduleJob(ps.Now().Add(time.Minute), rows.JobAccept, p.Path)
 		}
@@ -240,15 +242,15 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path stri
 	if !errors.Is(err, files.ErrFilesMayRemain) {
 		return err
 	}
-	if p.Deleted != "" { // a retry: the holder has been warned, so succeed and let the wallet drop the strand
+	if p.Deleted != "" { // a retry: the first attempt warned the holder, so let the wallet drop the strand
 		return nil
 	}
 	return grant.Errorf(vault.FilesRemain, "the folder is removed and its grants are revoked, but the vault's storage may still "+
 		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
-// remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.DeletedByProvider, journal.DeletedByMove, or
-// empty for the holder's own request.
+// remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.DeletedByProvider,
+// journal.DeletedByMove, or empty for the holder's own request.
 func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)

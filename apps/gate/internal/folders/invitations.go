@@ -35,9 +35,8 @@ type InvitationBatch struct {
 	Requests []accounts.InvitationRequest
 	Valid    time.Duration
 
-	// Run is a random ID that identifies one submission of a bulk invitation list, which may span several batches. If it is set,
-	// each request's label identifies an account, and no new invitation is issued for an account that has an open or redeemed
-	// one.
+	// Run is a random ID that identifies one submission of a bulk invitation list, which may span several batches. If Run is set,
+	// each request's label identifies an account, and an account that has an open or redeemed invitation gets no new one.
 	Run string
 
 	// Recover makes the call issue nothing, and only return the invitations that an earlier call issued for these requests.
@@ -227,8 +226,8 @@ func (ps *Service) normaliseFolder(typed accounts.Folder, classes classNames) (a
 	return f, nil
 }
 
-// findMissing checks that the upstream has the folders of a request, and sets r.missing if not. The names must match exactly,
-// because a case-insensitive server would otherwise give one folder to two customers.
+// findMissing checks that the upstream has the folders of a request, and sets r.missing if one is absent. The names must match
+// exactly, because a case-insensitive server would otherwise give one folder to two customers.
 func findMissing(ctx context.Context, finder *upstream.ExistenceCache, r *checkedRequest) error {
 	for _, folder := range r.Folders {
 		found, err := finder.Has(ctx, folder.Path+"/")

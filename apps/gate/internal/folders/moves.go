@@ -30,7 +30,7 @@ type MoveService struct {
 	Folders      files.UpstreamFolders
 }
 
-// checkEnd validates the source or the destination of a move. The member argument names the JSON member in error messages.
+// checkEnd validates the source or the destination of a move. The first argument is the JSON member's name, for error messages.
 func checkEnd(member string, e vault.End) error {
 	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
 		return grant.Errorf(vault.Invalid, "the field '%s' is invalid: "+
@@ -98,7 +98,7 @@ func (ms *MoveService) applyRequest(t *rows.Txn, p *rows.Folder, r vault.PlaceRe
 	return nil
 }
 
-// checkRoom checks that a folder can grow to the size of room. It reserves nothing.
+// checkRoom checks that a folder can grow to the requested size. It reserves nothing.
 func (ms *MoveService) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
 	if room.Largest > ms.MaxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
@@ -147,7 +147,7 @@ func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRe
 	return holderView(&p, holder.Party), err
 }
 
-// allow returns an error if the upstream has failed the gate's test and the step would start a move or freeze the source folder.
+// allow returns an error if the step would start a move or freeze the source folder, and the upstream has failed the gate's test.
 // Steps that unfreeze a folder or end a move are always allowed.
 func (ms *MoveService) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End

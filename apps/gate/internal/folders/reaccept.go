@@ -107,7 +107,7 @@ func (r *AcceptanceRenewer) visitFolder(ctx context.Context, key string) error {
 	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
 			t.Delete(rows.PrefixUnaccepted + key)
-		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.RawValue)) { // otherwise the folder was erased meanwhile
+		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.RawValue)) { // a folder without this row was erased meanwhile
 			t.Put(rows.PrefixUnaccepted+key, true)
 		}
 		return nil

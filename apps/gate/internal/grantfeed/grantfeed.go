@@ -109,13 +109,13 @@ func ParseCursor(text string) (Cursor, error) {
 	return Cursor{m[1], m[2], m[3]}, nil
 }
 
-// maxChanges limits the changes in a page. A company stores all of them before it fetches the next page, so after a large page it
-// could learn of a revocation late.
+// maxChanges limits the changes in a page. A company stores all of a page's changes before it fetches the next page, so a large
+// page could delay a revocation that follows.
 const maxChanges = 100
 
 // List returns the page of a company's grant feed that follows a cursor. If the store has lost writes since the cursor was
-// issued, the feed restarts from the beginning, because a client may respond to a reset by discarding its copy. If shortRewind is
-// set and the start of the lost period is known, the feed rewinds only that far.
+// issued, the feed is reset. It then restarts from the beginning, because a client may respond to a reset by discarding its copy.
+// If shortRewind is set and the start of the lost period is known, the feed rewinds only to that start.
 func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
@@ -138,8 +138,8 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 			cursor = Cursor{}
 		}
 
-		// Clients assume that a page with Reset set starts at each grant's first receipt, and would otherwise report gaps. So
-		// after a partial rewind, return the new cursor without any receipts.
+		// After a partial rewind, return the new cursor without any receipts. Clients assume that a page with Reset set starts at
+		// each grant's first receipt, so they would report gaps if it held only later ones.
 		if n.Reset && cursor.receipt != "" {
 			n.Next = cursor.receipt + "." + cursor.change + "." + restored
 			n.More = true
@@ -186,8 +186,8 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 		from = time.UnixMicro(storeRow.Migrated).Unix()
 	}
 
-	// The cursor may come from a restored store that has since been lost too. If that store was restored from an older backup
-	// than this one, the company has missed some older receipts, so start from the beginning.
+	// The cursor may come from an earlier restored store, which has since been lost too. If that store was restored from an older
+	// backup than the current store was, the company has missed some older receipts, so start from the beginning.
 	if receiptLost && from <= known {
 		return Cursor{}
 	}

@@ -51,7 +51,7 @@ type NotifierOptions struct {
 	Log       *slog.Logger
 }
 
-// NewNotifier returns a notifier. It calls record to look up a company's registry record, which has the company's domain. The
+// NewNotifier returns a notifier. The given function looks up a company's registry record, which has the company's domain. The
 // caller must call Close.
 func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) grant.Party) *Notifier {
 	return &Notifier{

@@ -39,7 +39,7 @@ type Limits struct {
 	Deposits int64 // the maximum number of new grants per day
 }
 
-// Deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
+// Deposit stores a holder's grant, and returns its first receipt. The result "known" is true if the grant was already stored.
 func (gs *Service) Deposit(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
 	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
@@ -112,7 +112,8 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.PartyIfFresh(lookups.MaxProofAge, now)}
 
-	// The check function runs grant.Check for each folder. Its argument looks up the company's record.
+	// The check function runs grant.Check for each folder. Its argument is the function with which to look up the company's
+	// record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.ResolvedRecord) error {
 		if !g.Open() {
 			company = gs.Lookups.RefreshIfEpochBelow(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
@@ -190,7 +191,8 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 	case g.LinksAlone() && len(t.FoldersOf(holder.ID)) == 0: // the holder was erased since checkDeposit
 		return "", rows.ErrNotYourFolder
 	case t.Get(rows.PrefixGrantTexts+name, new(rows.RawValue)):
-		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
+		// The grant's text is stored, but its state row is lost. Treat the grant as revoked, because that row may have recorded a
+		// revocation.
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
 			"and cannot tell whether it was revoked: issue a new grant")
 	case a.Grants > l.Grants && !gs.replacesLive(t, g, a):

@@ -35,7 +35,7 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 	}
 
 	now := rl.Now()
-	// The caller may have signed a receipt before it took the lock. Use that one if it is still the next in the chain.
+	// The caller may have signed a receipt before it took the lock. Use that receipt if it is still the next in the chain.
 	receipt := t.Presigned
 	c = rl.next(name, row, c, now)
 	if !canStandFor(receipt, c) {
@@ -50,7 +50,7 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 	row.Prev = receipt.Name
 	t.Put(rows.PrefixGrant+string(name), row)
 
-	if row.Content.Iss != "" { // otherwise the holder was erased
+	if row.Content.Iss != "" { // Iss is empty if the holder was erased
 		listReceipt(t, row.Content.Iss, text, now)
 	}
 	if !row.Content.Open() { // an open grant is for everybody, so it names no company
@@ -67,7 +67,7 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 }
 
 // presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their
-// transaction, because a slow hardware module would otherwise hold up the writes of all customers.
+// transaction, because a slow hardware module inside a transaction would hold up the writes of all customers.
 func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
 }
@@ -148,7 +148,7 @@ func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
 const MaxTimeKey = "ffffffffffffff"
 
-// ReceiptsBefore returns at most n of a party's receipts that are older than end, newest first. end is a time in microseconds.
+// ReceiptsBefore returns at most n of a party's receipts, newest first, that are older than the given end time, in microseconds.
 //
 // Stores can only scan forwards. ReceiptsBefore therefore scans one time window after another, going back in time, and adapts the
 // window's size to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the

@@ -38,10 +38,12 @@ var (
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
-// EndGrantsBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be AllFolders. It
-// revokes a grant if the passport is gone, or still lists the removed strand. Otherwise the holder has moved away, so the grant
-// is not revoked. It is stopped with grant.StrandGone, once none of its strands remains in this vault. The error may be
-// ErrUndecided. With AllFolders, that happens only during a registry outage.
+// EndGrantsBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be
+// AllFolders. A grant is revoked if the passport is gone, or still lists the removed strand. If the passport exists but does not
+// list the strand, the holder has moved away. The grant is then not revoked, but is stopped with grant.StrandGone once none of
+// its strands remains in this vault.
+//
+// The error may be ErrUndecided. With AllFolders, that error occurs only during a registry outage.
 func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil || len(live) == 0 {
@@ -148,7 +150,7 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	return p.Record, nil
 }
 
-// stopIfLeft reports whether the holder has moved to another vault those of the grant's strands that were in the removed folder.
+// stopIfLeft looks at the grant's strands in the removed folder, and reports whether the holder has moved them to another vault.
 // If all of the grant's strands have moved, it also stops the grant permanently. The record is nil if the passport is gone.
 func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {

@@ -107,7 +107,7 @@ func (rt *Pruner) dropOld(prefix string,
 
 // drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects every listed grant
 // to have all its receipts. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
-// interrupted removal. It calls pace for each receipt that it reads.
+// interrupted removal. The pace function is called for each receipt that is read.
 func (rt *Pruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
@@ -159,7 +159,7 @@ func (rt *Pruner) dropReceipts(ctx context.Context, id registry.ID, old map[gran
 	return rt.Store.DeleteAll(ctx, keys)
 }
 
-// drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires, so before then drop
+// drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires. Until then, drop
 // keeps that row and schedules another visit. Without the row, somebody could deposit the signed grant again, and undo its
 // revocation.
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {

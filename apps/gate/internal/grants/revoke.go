@@ -108,7 +108,7 @@ func (gs *Service) End(ctx context.Context, ending journal.GrantEnding) (receipt
 }
 
 // endFor is like End, but also takes the actor: the client that requested the ending, or empty. If the actor is the grant's
-// company, the gate does not notify it of the ending.
+// company, the company gets no notice of the ending.
 func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.SignedGrantAndReceipts
@@ -147,7 +147,7 @@ func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal
 		if errors.Is(err, storage.ErrFull) {
 			reason = vault.Full
 		}
-		onlyGate := gs.Exclusive // other gates on the store still honour the grant
+		onlyGate := gs.Exclusive // if the store is shared, the other gates still honour the grant
 		return "", &grant.Error{Reason: reason, Ended: onlyGate,
 			Detail: "the vault has recorded that the grant has ended, but cannot store the receipt now: try again later"}
 	}

@@ -61,7 +61,7 @@ const DeletedByProvider = "provider"
 const DeletedByMove = "move"
 
 // InvitationRedeemed is the Entry.Version of an EntryCancel that records a redemption. If the store loses the redemption,
-// replaying this entry keeps the invitation closed. A 0.21.0 gate replays it as a cancellation.
+// replaying this entry keeps the invitation closed. A 0.21.0 gate replays the entry as a cancellation.
 const InvitationRedeemed = "redeemed"
 
 // GrantEnding is the revocation of a grant, or its replacement if Successor is set.

@@ -61,8 +61,8 @@ func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Gran
 	}
 }
 
-// ReplayGrantEnding applies an ending from the journal, and schedules a job that signs its receipt. If the store lacks the grant, it
-// still creates a row for it, so that nobody can deposit the grant again and revive it.
+// ReplayGrantEnding applies an ending from the journal, and schedules a job that signs the ending's receipt. It creates a row
+// even if the store lacks the grant, so that nobody can deposit the grant again and revive it.
 func ReplayGrantEnding(ctx context.Context, s rows.Store, ending GrantEnding) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)

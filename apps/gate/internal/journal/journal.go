@@ -132,8 +132,8 @@ func (j *File) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// LinesAfter returns a reader that starts at the first line after the one containing the given offset. With offset 0, it skips
-// just the header.
+// LinesAfter returns a reader that starts just after the line that contains the given offset. With offset 0, it skips only the
+// header.
 func (j *File) LinesAfter(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
 	_, _ = r.ReadString('\n') // after an error, the caller's first read fails in the same way

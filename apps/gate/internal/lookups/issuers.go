@@ -14,8 +14,8 @@ import (
 )
 
 // This file decides under which URL, or issuer, the gate serves a request. Clients use the first endpoint in the provider's
-// record, but their caches pick up a change of that endpoint at different times. So the gate also serves the URL that was first
-// before the change, and refreshes the provider's record when a client seems to know a newer URL.
+// record, but their caches pick up a change of that endpoint at different times. So the gate also serves the previous first
+// endpoint, and refreshes the provider's record when a client seems to know a newer URL.
 //
 // No other listed endpoint is an issuer. Such an endpoint may be somebody else's server, which could replay the assertions that
 // it receives.
@@ -61,7 +61,7 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	switch {
 	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // metadata only, or every request would wait behind a proxy that rewrites Host
+	case isMetadata && chosen.host != host: // metadata only: a proxy that rewrites Host must not slow every request
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)
@@ -117,8 +117,8 @@ func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 	return served[0].URL
 }
 
-// recheck refreshes the provider's record because a client has used an unknown address, which is passed as cause. Anybody can
-// trigger this, so lookups are at least a second apart, and waiting requests share one lookup.
+// recheck refreshes the provider's record because a client has used an unknown address. The cause argument is that address.
+// Anybody can trigger a recheck, so lookups are at least a second apart, and waiting requests share one lookup.
 func (s *Issuers) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Lookups.lastFailure(pv.ID.Country())

@@ -148,7 +148,7 @@ const (
 	bypassCache = true
 )
 
-// NewResolver returns a resolver. lookupsPerSecond limits the queries that one client address causes. The caller must call
+// NewResolver returns a resolver, which limits each client address to lookupsPerSecond registry queries. The caller must call
 // Close.
 func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *Resolver {
 	ps := &Resolver{store: s,
@@ -240,17 +240,19 @@ func (ps *Resolver) GetNotOlderThan(ctx context.Context, id registry.ID, a rows.
 	})
 	p = result.(*ResolvedRecord)
 
-	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. This also applies to
-	// a deactivated record, since a recovery has undone that deactivation. An erased record stays gone.
+	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. Do so even if the
+	// record is deactivated, because the newer version shows that a recovery has undone the deactivation. An erased record stays
+	// gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
 		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
 }
 
-// RefreshIfEpochBelow makes sure that the organisation's record p is at least at the epoch that a grant names. If p is older, the
+// RefreshIfEpochBelow makes sure that the organisation's record p has at least the epoch that a grant names. If p is older, the
 // holder has seen a newer record, so RefreshIfEpochBelow fetches the newest from the registry. If that fails, it returns the
-// organisation as unproved. With the stale epoch, the gate would wrongly reject a new grant as issued to a different owner.
+// organisation as unproved. The stale record must not be used, because the gate would then wrongly reject a new grant as issued
+// to a different owner.
 func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, p *ResolvedRecord, epoch uint64) *ResolvedRecord {
 	if p.Record == nil || p.Epoch >= epoch {
 		return p
@@ -380,7 +382,7 @@ func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery
 	}
 
 	return ps.store.Update(ctx, p.ID, func(t *rows.Txn) error {
-		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) { // otherwise the account was erased meanwhile
+		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) { // a missing account was erased meanwhile
 			p.CopyKeysTo(&a)
 			t.PutAccount(p.ID, a)
 		}

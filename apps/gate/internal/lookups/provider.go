@@ -185,8 +185,8 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *ResolvedRecord) error
 	return nil
 }
 
-// replaceIdentity sets the identity to next, and reports whether that changed it. It ignores an identity from an older proof,
-// which a concurrent request may still hold.
+// replaceIdentity stores the given identity, and reports whether it differs from the previous one. It ignores an identity from an
+// older proof, which a concurrent request may still hold.
 func (pv *Provider) replaceIdentity(next rows.Identity, signer jws.Signer, asOf time.Time) bool {
 	for {
 		old := pv.self.Load()

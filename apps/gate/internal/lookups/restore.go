@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file compares a record with the version stored in its account, for the case that the registry has been restored since. A
-// restore makes sequence numbers unreliable: a thief can reach a lost number again, and the owner's repair may have a lower
-// number. So the account stores the resolver's summary of the record (resolver.Resolver.Mark). Once any of the provider's gates
-// has verified a change, all of them reject a record that lacks it.
+// This file compares a record with the version stored in its account, in case the registry has been restored since. A restore
+// makes sequence numbers unreliable: a thief's updates can reuse a lost number, and the owner's repair may have a lower number
+// than the lost change. The account therefore stores the resolver's summary of the record (resolver.Resolver.Mark). Once any of
+// the provider's gates has verified a change, all of them reject a record that lacks that change.
 
 // lostChange returns the error for clients when a registry restore has lost a change to a record, and the record's owner has not
 // yet made the change again.
@@ -61,7 +61,7 @@ func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) 
 	return r, err
 }
 
-// provedResult extracts the proved result from the return values of resolver.Resolver.ResolveAndCache. It returns nil unless the record is
+// provedResult extracts the proved result from the return values of resolver.Resolver.Find. It returns nil unless the record is
 // proved to be active or gone.
 func provedResult(r *resolver.Result, err error) *resolver.Result {
 	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Gone {

@@ -287,8 +287,8 @@ func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Queued
 	})
 }
 
-// dropExpired returns a stage that deletes expired rows under prefix. Each row's value is a Unix time, which must have passed on
-// every gate's clock.
+// dropExpired returns a stage that deletes the expired rows under a prefix. Each row's value is a Unix time, and the row is
+// deleted only once that time has passed on every gate's clock.
 func (m *Sweeper) dropExpired(prefix string) storewalk.Stage {
 	return storewalk.NewPrefixStage(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		var keys []string

@@ -20,7 +20,8 @@ type Heartbeat struct {
 	nonce    string
 	ReadOnly bool
 
-	// The writing gate's journal ID and its rollback.Guard.LastCommitStamp. Earlier releases neither write nor read these fields.
+	// These fields hold the journal ID and the rollback.Guard.LastCommitStamp of the gate that wrote the heartbeat. Earlier
+	// releases neither write nor read them.
 	journal string
 	stamp   int64
 }

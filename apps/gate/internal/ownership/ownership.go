@@ -51,7 +51,7 @@ type CopyFlagRow struct {
 	Heir string `cbor:",omitempty"`
 
 	Behind bool   `cbor:",omitempty"` // written by MarkAsCopyIfBehindHeartbeat, not by a restore
-	Branch string `cbor:",omitempty"` // random name of the copy, set only if Behind; a restored store has a new ID instead
+	Branch string `cbor:",omitempty"` // the copy's random name, set only if Behind is true; a restored store has a new ID instead
 }
 
 // DeletionGuard decides whether the gate's jobs may delete files, and renews the gate's heartbeat in the bucket.
@@ -190,10 +190,10 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddStoreOwners(t, storeID, journal, branch)
 }
 
-// MarkAsCopyIfBehindHeartbeat flags the store as a copy if its database was copied together with the journal. A gate on such a copy is
-// listed as an owner, but its store lacks the commit named in the bucket's heartbeat m.
+// MarkAsCopyIfBehindHeartbeat flags the store as a copy if its database was copied together with the journal. A gate on such a
+// copy is listed as an owner, but its store lacks the commit named in m, the bucket's heartbeat.
 //
-// Call it before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
+// Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
 func MarkAsCopyIfBehindHeartbeat(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	if m.store != storeID || !rollback.IsStoreOwner(t, storeID, journal) {
 		return

@@ -15,14 +15,14 @@ import (
 // Events are ordered by a counter that rises within the holder's account. Each journal entry carries a counter. A version records
 // two: the counter of its upload, and File.Act, the counter of its last delete or undelete.
 
-// fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the
-// result must not depend on their order. So whatever a replay learns is saved in the versions' rows for the next replay.
+// fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the result
+// must not depend on their order. To ensure that, each replay saves what it learns in the versions' rows, for the next replay.
 //
-// The current version is the one that was most recently stored, deleted or undeleted. It is the only candidate for being
-// live. An entry for a version that the store has changes only that version, and only if the entry is newer.
+// The current version is the one that was most recently stored, deleted or undeleted. It is the only candidate for being live. If
+// an entry names a version that is still in the store, the entry affects only that version, and only if the entry is newer.
 //
-// The current version also substitutes for newer versions that the store has lost. For example, the store has only v1, while
-// the holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks it with
+// The current version also substitutes for newer versions that the store has lost. For example, the store has only v1, while the
+// holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks v1 with
 // rows.TrashItem.Instead. If a later entry undeletes v2, then v1 comes back.
 type fileHistory struct {
 	versions []*pastVersion           // the live version, if there is one, comes first
@@ -39,7 +39,7 @@ type pastVersion struct {
 // counter returns the counter of the version's last upload, delete or undelete.
 func (v *pastVersion) counter() int64 { return max(v.row.File.AccountCounterAtWrite(), v.row.File.Act) }
 
-// readHistory reads the live file at the target, and the trashed versions stored under keys.
+// readHistory reads the live file at the target, and the trashed versions with the given keys.
 func readHistory(t *rows.Txn, at rows.FileLocation, keys []string) *fileHistory {
 	h := new(fileHistory)
 	if live := t.File(at); live != nil {
@@ -75,8 +75,9 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// current returns the version with the highest counter. But if this replay left that version unchanged and a live version exists,
-// it returns the live version, which an earlier release may have undeleted without raising its counter.
+// current returns the version with the highest counter. The exception is when this replay left that version unchanged and a live
+// version exists. The live version is then returned, because an earlier release may have undeleted it without raising its
+// counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {

@@ -179,7 +179,7 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 }
 
 // cancel removes an invitation for one of three reasons: it was cancelled, its customer was erased, or it was redeemed and the
-// store has lost that write. key identifies one of the invitation's rows.
+// store has lost that write. The key identifies one of the invitation's rows.
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
 	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.InvitationRedeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
@@ -306,8 +306,8 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 	return nil
 }
 
-// file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
-// trash.
+// The file method applies the entries for one file name, which are sorted newest first. The "versions" argument holds the keys of
+// the file's versions in the trash.
 func (r *Replayer) file(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) {
 	if r.remove(t, at, versions, entries) {
 		r.AppliedOthers++

@@ -10,8 +10,8 @@ import (
 
 // This file decides which part of its journal a gate replays, at its start and after a rollback.
 
-// catchUp replays the revocation journal from a byte offset. awaited is true if LossHistory.Waiting lists this journal, in which
-// case catchUp removes it from the list.
+// catchUp replays the revocation journal from a byte offset. The argument "awaited" is true if LossHistory.Waiting lists this
+// journal, in which case catchUp removes the journal from that list.
 func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error {
 	size, err := gd.journal.Size()
 	if err != nil {
@@ -39,9 +39,9 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 	}
 
 	// Entries that were missing from the store may indicate a rollback. A gate that has the stamps from its last run has already
-	// checked for one, so the entries are just revocations that the store failed to save. A gate without stamps assumes a
-	// rollback, unless the store has no offset. Such a store is from an earlier release, in which unsaved revocations were
-	// normal.
+	// checked for a rollback, so for that gate the entries are just revocations that the store failed to save. A gate without
+	// stamps assumes a rollback, unless the store has no offset. A store without an offset is from an earlier release, in which
+	// unsaved revocations were normal.
 	lostEntries := hadOffset && changed > 0
 	if gd.stampsMissing && lostEntries && !awaited {
 		seen, knownRestore := gd.stamps.snapshot()

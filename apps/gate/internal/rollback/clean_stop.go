@@ -15,7 +15,7 @@ import (
 // cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
 //
 // A record found after a rollback proves nothing: its gate may have restarted, and the rollback may have brought the record back.
-// So a running gate relies on the records that it read at its last verification before the rollback (Guard.stopped).
+// A running gate therefore relies only on the records that it read at its last verification before the rollback (Guard.stopped).
 type cleanStop struct {
 	Time int64 // Unix time of the gate's last heartbeat in the store
 	Size int64 // size of the gate's journal, in bytes

@@ -40,10 +40,10 @@ type Guard struct {
 	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
 	invalidations, verified atomic.Uint64
 
-	state atomic.Pointer[RestoreState] // replaced by a new pointer whenever earlier reads may be wrong
+	state atomic.Pointer[RestoreState] // gets a new pointer whenever earlier reads of the store may be wrong
 
-	// pending holds the grant revocations and replacements that are in the journal, but that the store failed to save. It maps a
-	// grant.Name to a journal.GrantEnding.
+	// The pending map holds the grant revocations and replacements that are in the journal, but that the store failed to save. It
+	// maps a grant.Name to a journal.GrantEnding.
 	pending sync.Map
 
 	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a periodic write to the store. It
@@ -195,8 +195,8 @@ func (gd *Guard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// ReadFromVerifiedStore calls the read function, and then makes sure that the store is verified. If the function may have seen a
-// rolled-back store, it is called again.
+// ReadFromVerifiedStore calls the read function, and then makes sure that the store is verified. If the read function may have
+// seen a rolled-back store, that function is called again.
 func (gd *Guard) ReadFromVerifiedStore(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
@@ -303,7 +303,8 @@ type internalRows struct {
 }
 
 func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	// Hide tx's type from fn, because journal.QueueEntry adds journal entries whenever it is given a *stampedTx.
+	// Hide the transaction's type from fn, so that no journal entries are added: journal.QueueEntry adds them whenever it is
+	// given a *stampedTx.
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 

@@ -56,8 +56,8 @@ func ReadMarkerFile(path, journalID string) (marker MarkerFile, _ error) {
 		return marker, nil
 	}
 
-	// Any other read error leaves the text invalid, so one of the next two checks returns err. For a file that is readable but
-	// invalid, err is nil.
+	// If the read failed for any other reason, the text is invalid, so one of the next two checks returns err. If the file was
+	// read but is invalid, those checks also return err, which is then nil.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp

@@ -14,7 +14,7 @@ import (
 
 // ownersRow lists the owners of a store.
 type ownersRow struct {
-	Store    string // rows.StoreInfo.StoreID; a restored store has a new ID, so it ignores this row
+	Store    string // rows.StoreInfo.StoreID; a restored store has a new ID, which invalidates this row
 	Journals []string
 	Branch   string `cbor:",omitempty"` // see DatabaseBranch
 }
@@ -67,8 +67,8 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	return !upToDate && IsStoreOwner(t, storeID, journal)
 }
 
-// updateOwners brings the stored list of owners up to date. Call it before each heartbeat, because in a store without a list,
-// every gate that has written a heartbeat is an owner.
+// updateOwners brings the stored list of owners up to date. Call it before each heartbeat. In a store without a list, every gate
+// that has written a heartbeat is an owner, so the list must be stored first.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
 		AddStoreOwners(t, storeID, journal, DatabaseBranch(t, storeID))

@@ -87,14 +87,13 @@ func (r LossHistory) waitingSince() (last int64) {
 	return last
 }
 
-// TrashPurgeSuspendedSince returns the time of the latest restore or rollback for which a journal was not replayed, or 0. A file in the
-// store's trash may have been undeleted in that journal. So nothing is purged from the trash for accounts.TrashRetention after
-// the returned time.
+// TrashPurgeSuspendedSince returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That
+// journal may record the undeletion of a file that the store still has in its trash. Nothing is therefore purged from the trash
+// for accounts.TrashRetention after the returned time.
 func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// LostSpansFor returns the recent spans in which a holder may have lost writes. ownFolders are the holder's folders. A span is
-// omitted if all the folders were created after it. A holder without folders gets all spans, since the folders themselves may
-// have been lost.
+// LostSpansFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
+// the folders were created after it. A holder without folders gets all spans, since the folders themselves may have been lost.
 func (r LossHistory) LostSpansFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
@@ -213,8 +212,8 @@ func (gd *Guard) adoptRestoreState(restored int64, past LossHistory) {
 	}
 }
 
-// recordRollback records in the store that it was rolled back, and which journals must be replayed. seen holds the stamps that
-// this gate remembers. knownRestore is the time of the last restore or rollback that this gate has observed.
+// recordRollback records in the store that it was rolled back, and which journals must be replayed. The argument "seen" holds the
+// stamps that this gate remembers, and knownRestore is the time of the last restore or rollback that this gate has observed.
 func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
 	var storeRow rows.StoreInfo
 	var from int64
@@ -226,7 +225,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 			return ErrStoreReplaced
 		}
 
-		firstToNotice = storeRow.Restored <= knownRestore // otherwise another gate or a restore has recorded this rollback already
+		firstToNotice = storeRow.Restored <= knownRestore // false if another gate or a restore has already recorded this rollback
 		if firstToNotice {
 			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
@@ -292,8 +291,8 @@ func (gd *Guard) hasPending() bool {
 }
 
 // heartbeat records in the store that this gate's journal is in use, and up to which offset the store has the journal's entries.
-// Right after a replay, the caller passes afterReplay to edit the LossHistory row in the same transaction. Otherwise afterReplay
-// is nil.
+// The afterReplay function is nil except right after a replay, when the caller uses it to edit the LossHistory row in the same
+// transaction.
 func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) error {
 	gd.dirty.Store(false)
 

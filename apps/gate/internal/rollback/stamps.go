@@ -155,7 +155,7 @@ func StoredCommitStamp(t *rows.Txn, journal string) (stamp int64) {
 }
 
 // storeIsBehind reports whether any stored stamp is lower than its remembered value in the "seen" slice. The caller must get that
-// slice from the snapshot method before t begins. Otherwise it could include a commit that is not yet visible to t, which would
+// slice from the snapshot method before t begins. A later slice could include a commit that is not yet visible to t, which would
 // look like a rollback.
 func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	stored := map[string]int64{}

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A restore loses the Folder and Leftovers rows that are newer than the backup, but the files stay at the upstream. So the
-// revocation journal also records which customer uses each upstream folder. Because the journal outlives an erased customer, it
-// identifies the customer and the folder only by their aliases.
+// A restore loses the Folder rows and PrefixLeftovers rows that are newer than the backup, but the files stay at the upstream. So
+// the revocation journal also records which customer uses each upstream folder. Because the journal outlives an erased customer,
+// it identifies the customer and the folder only by their aliases.
 
 // FolderClaim records whether a folder at the upstream may contain a customer's files.
 type FolderClaim struct {
@@ -16,8 +16,8 @@ type FolderClaim struct {
 	State            ClaimState
 	Counter          int64 // orders the journal's entries for this customer and folder
 
-	// Reserved is true if the store may have neither a Folder nor a Leftovers row for the upstream folder. A reserved claim keeps
-	// the folder from being assigned to another passport, and lets the customer's erasure find the folder.
+	// Reserved is true if the store may have neither a Folder row nor a PrefixLeftovers row for the upstream folder. A reserved
+	// claim keeps the folder from being assigned to another passport, and lets the customer's erasure find the folder.
 	Reserved bool   `cbor:",omitempty"`
 	Name     string `cbor:",omitempty"` // the real name of a reserved folder, if known
 }
@@ -28,7 +28,7 @@ type ClaimState string
 // The states of a claim.
 const (
 	ClaimAssigned  ClaimState = "assigned" // the provider has given the folder to the customer
-	ClaimLeftovers ClaimState = "left"     // the Folder row is deleted, but the upstream folder has Leftovers
+	ClaimLeftovers ClaimState = "left"     // the Folder row is deleted, but the upstream may still have files
 	ClaimUncertain ClaimState = "doubted"  // an erasure skipped the folder, because it may belong to another customer
 	ClaimReleased  ClaimState = "released" // the folder is deleted or unassigned. The row stays, so that a replay skips older entries
 )

@@ -2,9 +2,9 @@ package rows
 
 import "github.com/dcann/dcann/registry"
 
-// LeftoverFilesReason is the value of a Leftovers row. It records why the upstream may still hold files of a deleted folder. The row
-// outlives the Folder row, so that an erasure can find the upstream folder, and so that no other passport is assigned that
-// folder.
+// LeftoverFilesReason is the value of a PrefixLeftovers row. It records why the upstream may still hold files of a deleted
+// folder. The row outlives the Folder row, so that an erasure can find the upstream folder, and so that no other passport is
+// assigned that folder.
 type LeftoverFilesReason bool
 
 // The causes of leftovers.
@@ -15,7 +15,7 @@ const (
 
 func leftoversKey(alias, folder string) string { return PrefixLeftovers + alias + "/" + folder }
 
-// LeftoverFoldersOf returns a passport's Leftovers rows, keyed by upstream folder.
+// LeftoverFoldersOf returns a passport's PrefixLeftovers rows, keyed by upstream folder.
 func (t *Txn) LeftoverFoldersOf(passport registry.ID) []KeyValue[LeftoverFilesReason] {
 	return Scan[LeftoverFilesReason](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
 }
@@ -43,9 +43,9 @@ func (t *Txn) HasLeftoverFilesFromMove(p Folder) bool {
 	return t.Get(leftoversKey(PassportAlias(p.Holder), t.UpstreamFolder(p.Path)), &cause) && cause == LeftByMove
 }
 
-// FindOverlappingLeftoverFolder looks for leftovers in this upstream folder, its parents or its subfolders. For the first match, it
-// returns the owner's passport alias and the folder. It ignores a PrefixReserved row without a matching PrefixLeftovers row,
-// which a gate of release 0.21.0 leaves behind when it deletes leftovers.
+// FindOverlappingLeftoverFolder looks for leftovers in this upstream folder, its parents or its subfolders. For the first match,
+// it returns the owner's passport alias and the folder. It ignores a PrefixReserved row without a matching PrefixLeftovers row. A
+// 0.21.0 gate leaves such a PrefixReserved row behind when it deletes leftovers.
 func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string) {
 	var candidates []string
 	for above := range PathPrefixes(folder + "/") {
@@ -63,8 +63,8 @@ func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string)
 	return "", ""
 }
 
-// LeftoversAsFolders returns a Folder for each of a passport's Leftovers rows, with the upstream folder as its path. It omits
-// upstream folders that are in use again.
+// LeftoversAsFolders returns a Folder for each of a passport's PrefixLeftovers rows, with the upstream folder as its path. It
+// omits upstream folders that are in use again.
 func (t *Txn) LeftoversAsFolders(passport registry.ID) (all []Folder) {
 	for _, e := range t.LeftoverFoldersOf(passport) {
 		if !t.UpstreamFolderInUse(e.Key) {

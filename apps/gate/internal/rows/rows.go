@@ -67,7 +67,7 @@ const (
 	PrefixHolderGrant    = "l/"  // + passport + "/" + grant ID: indexes grants by holder
 	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
 	PrefixChangeCount    = "n/"  // + grant ID: ChangeCount
-	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes grants by folder
+	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes open grants by folder
 	PrefixStrandFolder   = "p/"  // + path: Folder
 	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthlyUsageRow
 	PrefixReceipt        = "r/"  // + passport or company ID + "/" + time: a receipt; + ID + "~": the newest time in that list
@@ -164,7 +164,7 @@ type Usage struct {
 	Places, Files, Bytes int64
 }
 
-// Add adds o to u if sign is 1, and subtracts it if sign is -1.
+// Add adds o to u if sign is 1, and subtracts o from u if sign is -1.
 func (u *Usage) Add(sign int64, o Usage) {
 	u.Places += sign * o.Places
 	u.Files += sign * o.Files
@@ -261,7 +261,7 @@ type TrashItem struct {
 	Place, Path, Name string // Place is the folder's ID; Name is empty if the item is the folder itself
 	File              File
 	Time              int64
-	Instead           bool `cbor:",omitempty"` // a replay deleted it instead of a newer version that the store has lost
+	Instead           bool `cbor:",omitempty"` // a replay deleted this version in place of a newer, lost one
 }
 
 // Grant is the state of a grant. Content is empty if the grant is known only from a journal. See also erase/erasure.go.
@@ -303,8 +303,8 @@ func (r *Grant) UnmarshalCBOR(value []byte) error {
 	return err
 }
 
-// validUnchecked requires the row to contain a CBOR member named "Stopped". Otherwise a flipped bit in that name would make an
-// ended grant decode as a live one.
+// validUnchecked requires the row to contain a CBOR member named "Stopped". Without this check, a flipped bit in that name would
+// make an ended grant decode as a live one.
 func (Grant) validUnchecked(value []byte) bool {
 	var probe struct{ Deposit struct{ Stopped *string } }
 	return DecodeRow("", value, &probe) == nil && probe.Deposit.Stopped != nil
@@ -331,7 +331,7 @@ type Identity struct {
 	KeyID        string
 
 	Former      string          // the issuer before a move to a new URL; may be empty
-	FormerUntil registry.Millis // until then, the gate serves Former too
+	FormerUntil registry.Millis // the time until which the gate also serves Former
 }
 
 // TimeKey formats a time so that the strings sort in time order.

@@ -47,7 +47,7 @@ type Txn struct {
 	// grant has received another receipt meanwhile, grants.Receipts.add signs a new one.
 	Presigned *grant.Receipt
 
-	Actor    registry.ID   // the client that requested the update, or empty; it is not notified of its own actions
+	Actor    registry.ID   // the client that requested the update, or empty; gets no notice of its own actions
 	toCount  []string      // keys for Store.CountQueue
 	toNotify []registry.ID // companies for Store.NoticeQueue
 }
@@ -62,7 +62,7 @@ func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
 	return &Txn{Reader: r, Tx: tx, Codec: cache, cache: cache}
 }
 
-// InTx runs fn within a transaction that the caller has begun. It has no cache, takes no lock and starts no background work.
+// InTx runs fn within a transaction that the caller has begun. InTx uses no cache, takes no lock and starts no background work.
 func InTx(tx storage.Tx, fn func(*Txn) error) error { return newTxn(tx, tx, nil).run(fn) }
 
 // QueueNotification queues a notification to a company, which is sent after the commit.
@@ -128,7 +128,7 @@ type KeyValue[V any] = storage.KeyValue[V]
 // NoLimit makes Scan return all rows.
 const NoLimit = 1 << 30
 
-// Scan returns at most n rows with the prefix, starting after the key prefix + after.
+// Scan returns at most n rows with the prefix. It starts after the row whose key is prefix+after.
 func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
 	return storage.Scan[V](&t.Txn, prefix, after, "", n)
 }
@@ -188,7 +188,7 @@ func (s Store) HasRows(ctx context.Context, prefix string) (found bool, _ error)
 	return len(first) > 0, err
 }
 
-// DeleteAll deletes rows in the order of keys, PageSize in each transaction.
+// DeleteAll deletes the rows with the given keys, in the given order, and at most PageSize in each transaction.
 func (s Store) DeleteAll(ctx context.Context, keys []string) error {
 	for batch := range slices.Chunk(keys, PageSize) {
 		const lock = PrefixStripped // the rows belong to no single passport

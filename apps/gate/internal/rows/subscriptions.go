@@ -28,8 +28,8 @@ func (t *Txn) SubscribeGrant(name grant.Name, c *grant.Content) {
 	}
 }
 
-// UnsubscribeGrant undoes Subscribe. Changes that were already counted stay in the grant feed, because a company that polls late must
-// still learn of a change made before the grant was replaced.
+// UnsubscribeGrant undoes SubscribeGrant. Changes that were already counted stay in the grant feed, because a company that polls
+// late must still learn of a change made before the grant was replaced.
 func (t *Txn) UnsubscribeGrant(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Delete(prefixSubscriber + path + " " + string(name))

@@ -33,8 +33,8 @@ func LocateFile(holder registry.ID, path, route string) (FileLocation, error) {
 	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
-// PathPrefixes returns each prefix of a route that could be a strand's folder path, so up to four segments. Strands' folders are
-// never nested, so at most one of the prefixes matches a folder.
+// PathPrefixes returns each prefix of a route that could be a strand's folder path. Such a path has up to four segments. Strands'
+// folders are never nested, so at most one of the prefixes matches a folder.
 func PathPrefixes(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Pass is a maintenance task that scans a whole store (DESIGN.md, "Routine work"). When a Runner runs it, it is rate-limited,
-// resumes after a restart, and runs on only one of the store's gates at a time. Every part of it must be idempotent.
+// Pass is a maintenance task that scans a whole store (DESIGN.md, "Routine work"). Under a Runner, a pass is rate-limited,
+// resumes after a restart, and runs on only one of the store's gates at a time. Every part of a pass must be idempotent.
 type Pass struct {
 	Name string
 	Poll time.Duration // how often the gate checks whether the pass is due

@@ -41,8 +41,8 @@ func (q *Queue) Trigger(key string) {
 	}
 }
 
-// Serve calls the run function for each triggered key until ctx is cancelled. That function can avoid another call by receiving a
-// pending trigger from its channel argument.
+// Serve calls the run function for each triggered key until ctx is cancelled. If the key is triggered again meanwhile, the run
+// function is called once more, unless it has itself received that trigger from its channel argument.
 func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

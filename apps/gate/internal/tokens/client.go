@@ -24,8 +24,8 @@ import (
 // using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
 // any of these gates has verified, and the record's version (Seq).
 
-// MaxKeyProofAgeDuringOutage is how old the last proof of a client's keys may be while the client's registry is unreachable. Until then, the
-// client may still make requests that only revoke or list.
+// MaxKeyProofAgeDuringOutage is how old the last proof of a client's keys may be while the client's registry is unreachable.
+// Until the proof is that old, the client may still make requests that only revoke or list.
 const MaxKeyProofAgeDuringOutage = 24 * time.Hour
 
 // UnauthenticatedCaller is the sender of a request, before authentication.
@@ -46,7 +46,7 @@ type AuthenticatedCaller struct {
 type ProofFreshness int
 
 const (
-	LastProof   ProofFreshness = iota // for revoking and listing: the last proved keys, up to MaxStaleKeyAge old
+	LastProof   ProofFreshness = iota // for revoking and listing: the last proved keys, up to MaxKeyProofAgeDuringOutage old
 	RecentProof                       // for a holder's own data: a proof no older than lookups.MaxProofAge
 	NewProof                          // for storing a strand's description or a grant: query the registry now, if the rate limit allows
 )
@@ -146,8 +146,8 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFres
 	return who, nil
 }
 
-// lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It uses the keys stored
-// in the account if this gate's own copy of the record is unproved, or older than the account's.
+// lastKeys returns the newest keys that any of the provider's gates has verified within MaxKeyProofAgeDuringOutage. It uses the
+// keys stored in the account if this gate's own copy of the record is unproved, or older than the account's.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.PartyIfFresh(MaxKeyProofAgeDuringOutage, now)
 	err := lookups.RequireProved(keys)

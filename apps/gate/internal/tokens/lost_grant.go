@@ -22,7 +22,7 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 		return grant.Deposit{}, false
 	}
 
-	// Avoid Txn.Get, which reports a damaged row as revoked. The company would then delete the data of a live grant.
+	// Txn.Get is not used, because it reports a damaged row as revoked. The company would then delete the data of a live grant.
 	var row rows.Grant
 	key := rows.PrefixGrant + string(name)
 	value, found := t.GetBytes(key)

@@ -165,9 +165,10 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		use = registry.UseAuth
 	}
 
-	// verify checks the assertion against the newest known keys, from the registry record p or from the client's account. If the
-	// check fails and p has no recent proof, the error reports the missing proof, so that it does not reveal whether the client
-	// has an account. If p.Missing is set, which happens only for clients with an account, the check's own error is returned.
+	// The verify function checks the assertion against the newest known keys, from the registry record p or from the client's
+	// account. If the check fails and p has no recent proof, the error only reports the missing proof, and so does not reveal
+	// whether the client has an account. The exception is when p.Missing is set, which happens only for clients with an account:
+	// the check's own error is then returned.
 	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {

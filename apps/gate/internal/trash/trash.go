@@ -34,8 +34,7 @@ type Bin struct {
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
-// keep moves a file of folder p into the trash. If name is empty, it moves the folder itself. It returns the ID to pass to
-// Undelete.
+// keep moves a file of folder p into the trash, or the folder itself if the name is empty. It returns the ID to pass to Undelete.
 func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
@@ -93,7 +92,7 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 }
 
 // DeleteFolder moves a folder into the trash, and stores its row. The "by" argument is the cause of the deletion, such as
-// journal.DeletedByMove. It goes into the Version field of the journal entry.
+// journal.DeletedByMove, and is recorded in the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	if by == journal.DeletedByMove {
 		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
@@ -127,7 +126,7 @@ func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.PutAccount(p.Holder, a)
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
 
-	const away = false // with a folder, the holder is a customer again
+	const away = false // having a folder makes the holder a customer again
 	accounts.SetCustomerAway(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
@@ -209,8 +208,8 @@ var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal t
 // merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
 // that journal may undelete the item.
 //
-// Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the newest
-// one left, so a replay must not remove it.
+// Only a requested purge goes into the journal, so a replay never removes a version that merely expired. After a restore from a
+// backup, such a version may be the newest one left.
 func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)

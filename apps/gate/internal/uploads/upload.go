@@ -116,7 +116,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	u.renew = func(deadline time.Time) error {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		if u.err != nil { // the handler may have returned, and the connection may serve another request
+		if u.err != nil { // the handler may have returned, and the connection may be serving another request
 			return nil
 		}
 		_ = connection.SetWriteDeadline(deadline.Add(chunkTimeout)) // for the response
@@ -189,16 +189,16 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 		return n, ErrClientGone
 	}
 
-	// Check the access again at the end. A thief with a stolen key could otherwise hold back the last byte, and complete the
-	// upload after the holder has replaced that key.
+	// Check the access again at the end. Without this check, a thief with a stolen key could hold back the last byte, and
+	// complete the upload after the holder has replaced that key.
 	if err := u.checkAllowed(); err != nil {
 		return 0, err
 	}
 	return n, io.EOF
 }
 
-// UnderlyingError returns the error from reading the upload, if reading failed and err is not nil. Otherwise it returns err. It
-// is needed because storage backends wrap a reader's error in many ways.
+// UnderlyingError returns the error from reading the upload, if reading failed and err is not nil. In all other cases it returns
+// err. The method is needed because storage backends wrap a reader's error in many ways.
 func (u *Upload) UnderlyingError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
