@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// storedStrand is wire.Strand with the JSON names of a stored answer, in which the URLs are "endpoint".
+// storedStrand is wire.Strand with the JSON names of a stored answer, where the member for the URLs is named "endpoint".
 type storedStrand struct {
 	ID         string              `json:"id"`
 	Digest     registry.Digest     `json:"digest"`

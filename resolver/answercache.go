@@ -60,7 +60,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		}
 	}
 
-	// This is a cache miss, so invalidate the Stamp (a kind of ETag). It is valid only for results that come from the cache.
+	// A Stamp (a kind of ETag) is valid only for results that come from the cache. This is a cache miss, so invalidate the Stamp.
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
 	silent, probing := t.ProbeIdleTime(reg.Signers, reg.Nodes)
@@ -197,8 +197,8 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 	return cacheError(Answers, keyOf(string(id)), err)
 }
 
-// answer returns the cached answer, and the current log of its country. The answer is nil if none is cached, or if there is
-// evidence that its log or the current log has forked.
+// answer returns the cached answer, and the country's current log. The answer is nil if none is cached. It is also nil if there
+// is evidence of a fork, either in the log that proved the answer or in the current log.
 func (s countryStore) answer(id registry.ID, signers *proof.Trust) (a *answer, log rollback.CurrentLog) {
 	raw := s.rawAnswer(id)
 	if raw == nil {
@@ -229,7 +229,7 @@ func (s countryStore) rawAnswer(id registry.ID) []byte {
 	return raw
 }
 
-// putAnswer caches an answer. It ignores errors, which only cause another fetch.
+// putAnswer caches an answer. It ignores errors, because a failure to cache only causes another fetch.
 func (s countryStore) putAnswer(a *answer, signers *proof.Trust) {
 	var cache Cache = s
 	if a.Status == "" {

@@ -14,8 +14,8 @@ import (
 // startFetch starts a fetch for a query, or joins another caller's fetch. It fails only if Query.Miss returns an error.
 func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry,
 	q Query) (*flight.Flight[*answer], error) {
-	// Fresh lookups in a batch do not share fetches, because the batch may have prefetched its bundle before another caller
-	// arrived.
+	// A Fresh lookup in a batch does not share its fetch. The batch may have prefetched the bundle before the other caller's call
+	// began, so the bundle would not be fresh enough for that caller.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
 		if next := c.fresh.QueuedFlight(c.fetchName(country, id, reg, q)); next != nil {

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file applies a followed log to the cached answers of its country. If the log has no new leaf for any of an
-// answer's subjects, the answer is "extended": it is treated as if the follower's last poll had fetched it, with that
-// poll's checkpoint. All other caching rules then apply as usual. The stored answer is not rewritten, so the cost of
-// following does not depend on the number of cached answers.
+// This file applies a followed log to the cached answers of that log's country. If the log has no new leaf for any of an answer's
+// subjects, the answer is "extended". That means it is treated as if the follower's last poll had fetched it, with that poll's
+// checkpoint. All other caching rules then apply as usual. The stored answer is not rewritten, so the cost of following does not
+// depend on the number of cached answers.
 
 // ttlExtension holds the extra data that is needed to extend a stored answer's TTL. It is set only for followed
 // countries.
@@ -32,8 +32,8 @@ type ttlExtension struct {
 // false for a passport that has moved away, because a purge can change that answer without adding a leaf to the log.
 func (a *answer) canBeExtended() bool { return a.Status != "" && a.Status != registry.Moved }
 
-// ttlExtensionOf returns the data needed to extend an answer's TTL, or nil if the answer must expire as usual. An answer affected
-// by a restore is excluded, because it also depends on what this resolver has stored.
+// ttlExtensionOf returns the data needed to extend an answer's TTL, or nil if the answer must expire as usual. It returns nil for
+// an answer that a restore has affected, because such an answer depends on this resolver's stored state as well as on the log.
 func (l *lookup) ttlExtensionOf(found *answer, a *proof.Answer) *ttlExtension {
 	if !l.followed || !found.canBeExtended() || len(l.lost) > 0 {
 		return nil

@@ -16,8 +16,8 @@ import (
 
 // This file gathers the facts about a cached answer, and acts on the verdict of freshness.Decide.
 
-// absenceTTL is the TTL of a proof that a record does not exist. It is short because a slightly lagging node also
-// proves the absence of a newly created passport, whose holder is waiting.
+// absenceTTL is the TTL of a proof that a record does not exist. It is short because a slightly lagging node reports even a newly
+// created passport as absent, and that passport's holder is waiting.
 const absenceTTL = 2 * time.Second
 
 // unexpired returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
@@ -34,8 +34,8 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 		c.extend(a, changes)
 	}
 
-	// A search queries every country for one passport, and nearly all of them prove an absence. Search requests are rate-limited,
-	// so those absences are cached for longer.
+	// A search queries every country for one passport, and nearly all countries prove that it is absent. Search requests are
+	// rate-limited, so those proofs of absence are cached for longer.
 	limits := freshness.Limits{TTL: ttl, AbsenceTTL: absenceTTL, MaxAge: c.options.MaxAge}
 	if search {
 		limits.AbsenceTTL = DefaultRefresh
@@ -63,7 +63,7 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 		return nil
 	}
 	changes := c.fetcher.logChangesOf(a, nil)
-	c.extend(a, changes) // so that its age is measured from the last poll
+	c.extend(a, changes) // so that the answer's age is measured from the last poll
 
 	facts := c.factsOf(a, log, reg)
 	if !c.servesInOutage(facts) { // checked early, so that completeCounts never runs for an unusable answer

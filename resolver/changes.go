@@ -27,7 +27,7 @@ func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cur
 }
 
 // AwaitChanges blocks until Changes has something to report after the cursor, or ctx ends. A server calls it before Changes, so
-// that waiting requests hold no response pages in memory.
+// that a waiting request holds no response page in memory.
 func (r *Resolver) AwaitChanges(ctx context.Context, after Cursor) {
 	for ctx.Err() == nil {
 		published := r.fetcher.followers.nextState() // subscribe before checking, so that no update is missed
@@ -59,7 +59,7 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	next := Cursor{map[registry.Country]logPosition{}}
 	maps.Copy(next.positions, after.positions) // another resolver may follow countries that this one does not
 
-	// Map iteration order is random, so a country with a backlog does not always fill the whole page.
+	// Go iterates over a map in random order, so a country with a backlog cannot crowd the other countries out of every page.
 	for country, w := range r.fetcher.followers.all() {
 		state := w.state.Load()
 		pos := after.positions[country]
@@ -111,9 +111,9 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 	return keys, next, kept
 }
 
-// newestChanges returns up to limit subjects, from the newest leaves that were added since the log had the given size. It reads
-// only leaves that are still in the table. Rechecking a whole country is slow, so the caller can start with these subjects, which
-// are known to have changed.
+// newestChanges returns the subjects of the newest leaves, at most limit of them. It reads only leaves that were added since the
+// log had the given size, and that are still in the table. Rechecking a whole country is slow, so the caller can start with these
+// subjects, which are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.SummarizeChanges().From)
 	if after == 0 || from >= f.proof.Size {
@@ -187,8 +187,9 @@ func tokenOf(country registry.Country, key follow.ShortKey) string {
 // isAheadOf reports whether the cursor is past the answer's checkpoint. Changes would then omit the changes between the two.
 func (c *Cursor) isAheadOf(a *answer) bool { return a.Proof.Size < c.positions[a.country].Size }
 
-// canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. An answer that is older than the
-// cursor cannot. Nor can one that was fetched before the resolver followed its country, because it has no Watch tokens.
+// canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. It returns false for an answer
+// that is older than the cursor. It also returns false for an answer that was fetched before the resolver followed the answer's
+// country, because such an answer has no Watch tokens.
 func (f *followers) canServe(c *Cursor, a *answer) bool {
 	if c == nil {
 		return true

@@ -20,7 +20,8 @@ import (
 // buffers its counts in lookup.pending, writes the answer with a copy of them, and then writes the counts. After a crash, the
 // next reader completes the writes from that copy.
 
-// answerSaver caches an answer. requested is false for a record that was proved only as a side effect, such as a provider.
+// answerSaver caches an answer. The argument "requested" is false for a record that was proved only as a side effect, such as a
+// provider's.
 type answerSaver func(a *answer, requested bool)
 
 // pendingCount is the copy of a pending count inside a stored answer.
@@ -93,8 +94,8 @@ func (l *lookup) commit(a *answer, requested bool) error {
 		return err
 	}
 
-	// If a sum differs from the answer's, a concurrent call has proved something newer. If only a provider has changed, the
-	// answer is still cached, but as partial: it then serves only during an outage.
+	// If a sum differs from the answer's sum, a concurrent call has proved something newer. If only a provider has changed, the
+	// answer is still cached, but is marked as partial, so that it serves only during an outage.
 	a.partial = a.partial || all != a.countSum
 	if own == a.Own && !a.past {
 		l.cachePassport(a.ID)
@@ -127,7 +128,8 @@ func (l *lookup) flushCounts(err error) error {
 	return cmp.Or(err, writeErr)
 }
 
-// completeCounts writes the pending counts of a stored answer. It ignores errors: the caller then finds that the counts differ.
+// completeCounts writes the pending counts of a stored answer. It ignores errors, because after a failed write the caller finds
+// that the stored counts differ from the answer's.
 func (s countryStore) completeCounts(a *answer) {
 	for _, pending := range a.Due {
 		if c, ok := rollback.ParseHighWaterMark(pending.Count); ok {

@@ -40,9 +40,9 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 		if known.Trust == l.signers.Sum() {
 			done, err = l.replaceCheckpoint(ctx, before, known, s, c)
 		} else {
-			// This is the first contact with the log, or the trust file has changed. Query the witnesses once, in a
-			// step that concurrent lookups share. That step may store another lookup's checkpoint, so the next
-			// iteration compares this checkpoint with the stored one.
+			// This is the first contact with the log, or the trust file has changed. Query the witnesses once, in a step that
+			// concurrent lookups share. That step may store another lookup's checkpoint instead of this lookup's, so the next
+			// iteration compares the two.
 			err = l.runShared(ctx, "first contact "+c.Origin, func(ctx context.Context, l *lookup) error {
 				_, err := l.replaceCheckpoint(ctx, before, known, s, c)
 				return err
@@ -58,8 +58,8 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 }
 
 // replaceCheckpoint makes one attempt to store a checkpoint for checkCheckpoint. The parameter "known" is the stored checkpoint,
-// and "before" is its encoded form. It returns false if the stored value has changed in the meantime. The caller must then
-// compare again, because two extensions of one checkpoint can contradict each other.
+// and "before" is its encoded form. The result is false if the stored value has changed in the meantime. The caller must then
+// compare again, because two checkpoints can both extend "known" and yet contradict each other.
 func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known largestCheckpoint, s proof.Sealed,
 	c proof.Checkpoint) (done bool, _ error) {
 	next := largestCheckpoint{s, l.signers.Sum()}
@@ -250,7 +250,7 @@ func (s countryStore) saveEvidence(err error, signers *proof.Trust) error {
 	return err
 }
 
-// checkEvidence returns the *audit.MisbehaviourError of a log that is known to have forked.
+// checkEvidence returns an *audit.MisbehaviourError if stored evidence shows that the log has forked.
 func (s countryStore) checkEvidence(origin string, signers *proof.Trust) error {
 	misbehaviour, err := s.evidence(EvidenceKey(origin, audit.Fork), signers)
 	if misbehaviour != nil {

@@ -70,7 +70,7 @@ func (c *proofCache) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	return proof.Prefix{}, false
 }
 
-// extends reports whether a chain of remembered proofs leads from small to large.
+// extends reports whether a chain of cached proofs leads from the smaller tree head to the larger.
 func (c *proofCache) extends(large, small treeHead) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -91,8 +91,8 @@ const diskFullRetryAfter = 10 * time.Second
 
 // Refusal converts the error to the form that a server sends to clients. Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
-	// The detail of a CacheFailed error contains file paths. A server hides details only if the kind is Internal, so replace the
-	// detail here.
+	// The detail of a CacheFailed error contains file paths, which clients must not see. A server hides details only if the kind
+	// is Internal, so replace the detail here.
 	if why := cause.Of(e); e.Kind == CacheFailed && (why == cause.DiskFull || why == cause.DiskQuota) {
 		return &registry.Error{Kind: registry.Unavailable, RetryAfter: diskFullRetryAfter, Cause: e.cause,
 			Detail: "the resolver's disk is full, so it cannot store new proofs: try again later, or use another resolver"}

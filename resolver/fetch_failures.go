@@ -130,8 +130,8 @@ func waitError(country registry.Country, err error) error {
 	return err
 }
 
-// recoverAs converts a panic to an error. Callers cannot recover a panic on the resolver's own goroutines, so it would
-// otherwise crash the process.
+// recoverAs converts a panic to an error. Callers cannot recover a panic on the resolver's own goroutines, so without recoverAs
+// the panic would crash the process.
 func recoverAs(err *error, country registry.Country) {
 	if p := recover(); p != nil {
 		*err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)

@@ -26,14 +26,14 @@ import (
 
 // Query holds the options of one Find call. Resolve uses the zero Query.
 type Query struct {
-	// Version selects the record as of an operation, and Time selects it as of a registry time. Such answers are not cached. Even
-	// in them, the vaults' endpoints and the providers' acceptances are the current ones.
+	// Version selects the record as of an operation, and Time selects it as of a registry time. Such answers are not cached. They
+	// still show the vaults' current endpoints and the providers' current acceptances.
 	Version registry.OpID
 	Time    registry.Millis
 
 	// Fresh bypasses the cache. During an outage the call fails, but the cached answer is kept. Concurrent calls for one record
-	// share a fetch only if the fetch starts after all of them. Only the first of those calls invokes Miss. Outside a Batch, a
-	// proof of absence is accepted only from a node that has caught up with its cluster.
+	// share a fetch only if they all began before the fetch started. Only the first of those calls invokes Miss. Outside a Batch,
+	// a proof of absence is accepted only from a node that has caught up with its cluster.
 	Fresh bool
 
 	// Linearizable implies Fresh, and also makes the result include every write that the registries had acknowledged before the
@@ -214,8 +214,8 @@ func (r *Resolver) deadEndError(sources []*answer) error {
 		sources[0].ID)}
 }
 
-// cycleError returns the error for source registries that point to each other. In that case the passport is in transit, and the
-// registry with the longest history is the one that it left last.
+// cycleError returns the error for source registries that point to each other. In that case the passport is in transit, and its
+// last departure was from the registry with the longest history.
 func (r *Resolver) cycleError(sources []*answer) error {
 	// The passport may since have moved back to a country whose answer is stale.
 	if i := slices.IndexFunc(sources, func(source *answer) bool { return source.Proof.Stale }); i >= 0 {
@@ -235,8 +235,8 @@ func (r *Resolver) inTransitError(sources []*answer, last *answer) error {
 			last.ID, last.country, last.To)}}
 }
 
-// closingTimes computes answer.ClosedAt: when each country that the passport has left closed its history. history is nil after a
-// purge.
+// closingTimes computes answer.ClosedAt, the time at which each former country closed the passport's history. The history
+// argument is nil after a purge.
 func closingTimes(history *registry.Replay) map[registry.Country]registry.Millis {
 	if history == nil {
 		return nil
@@ -268,9 +268,9 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 }
 
 // closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is a
-// timestamp: the time of the restore that began the timeline. So the result is the highest timeline number that is not later than
-// the closing time. If the history was purged, or if a wrong clock has put the current timeline number in the future, the result
-// is the current timeline number.
+// timestamp: the time of the restore that began the timeline. The timeline of the closing is therefore the one with the highest
+// number that is not later than the closing time. If the history was purged, or if a wrong clock has put the current timeline
+// number in the future, the result is the current timeline number.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {

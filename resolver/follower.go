@@ -34,7 +34,7 @@ type follower struct {
 	country registry.Country
 	erased  func(subject merkle.Key) // deletes a cached answer and history
 	slot    uint32                   // index in store.versions; incremented with each new state, to invalidate stamps
-	cancel  func()                   // ends run
+	cancel  func()                   // stops the run goroutine
 
 	state  atomic.Pointer[followed]
 	wanted atomic.Int64 // the earliest leaf position requested for backfill; 0 if none
@@ -168,8 +168,8 @@ func (w *follower) poll(ctx context.Context) *Error {
 	return nil
 }
 
-// continuesAt reports whether the table can be extended to checkpoint c. It cannot after a restore, after a change of
-// trusted keys, or if the gap exceeds the table's capacity.
+// continuesAt reports whether the table can be extended to checkpoint c. The result is false after a restore, after a change of
+// trusted keys, or if the number of new leaves exceeds the table's capacity.
 func (f *followed) continuesAt(c proof.Checkpoint, trusted trustVersion) bool {
 	return f.head.Origin == c.Origin && f.reg.trustVersion() == trusted && c.Size-f.end.Size() <= followedLeaves
 }

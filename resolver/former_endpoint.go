@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// FormerEndpoint is an endpoint that was listed first in an earlier version of its record. The zero value means that there is
-// none.
+// FormerEndpoint is an endpoint that was the first endpoint in an earlier version of its record. The zero value means that there
+// is none.
 type FormerEndpoint struct {
 	URL      string    `json:"url"`
 	Replaced wire.Time `json:"replaced"` // the registry time at which another endpoint became the first
@@ -17,7 +17,8 @@ type FormerEndpoint struct {
 // formerEndpoint derives Result.FormerEndpoint from a history. It ignores undone operations.
 //
 // It also ignores an endpoint whose replacement uses a different protocol. The old endpoint may be a third party's WebDAV server,
-// which the provider has since moved behind a gate. If that server still received assertions, it could replay them.
+// which the provider has since moved behind a gate. Clients must not send their assertions to that server, because it could
+// replay them.
 func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
 	var first registry.Endpoint
 	for _, o := range operations {

@@ -9,9 +9,9 @@ import (
 )
 
 // This file implements linearizable fetches. The node holds such a request until the log contains the record's latest changes,
-// which can take ten seconds while a witness is slow. Ordinary fetches still succeed meanwhile, and must not suffer. So
-// linearizable fetches release their concurrency slots early, fill at most half of the queue, and never report an outage to the
-// circuit breaker.
+// which can take ten seconds while a witness is slow. That wait must not delay or fail ordinary fetches, which can still succeed.
+// Linearizable fetches therefore release their concurrency slots early, fill at most half of the queue, and never report an
+// outage to the circuit breaker.
 
 const (
 	maxWaiting = transport.MaxQueued / 2

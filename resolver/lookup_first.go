@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// On first contact with a country, this file starts several requests early, so that they run in parallel. It changes neither what
-// is verified nor the order of the checks: see "The first contact" in DESIGN.md.
+// This file speeds up the first contact with a country: it starts several requests early, so that they run in parallel. That
+// changes neither what is verified nor the order of the checks: see "The first contact" in DESIGN.md.
 
 // askWitnessesEarly starts querying the country's witnesses in parallel with the request to its node, if no checkpoint is stored
 // for the country yet.

@@ -22,15 +22,15 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	b, a, err := l.proveRest(ctx, id, version)
 	refused := err != nil && b != nil && b == l.refused && classify(err).Kind == Unverifiable && !isMisbehaviour(err)
 	if refused && b.Record.From > 0 {
-		// The new entries might not follow on from the cached ones. Fetch the whole history, to find out whether anything is
-		// really wrong.
+		// The failure may only mean that the new entries do not continue the cached history. Fetch the whole history, to find out
+		// whether anything is really wrong.
 		l.uncached = record
 		return l.proveRest(ctx, id, version)
 	}
 	return b, a, err
 }
 
-// proveRest makes one attempt for prove. It fetches only the entries that are not cached, and verifies the bundle.
+// proveRest is one attempt of lookup.prove. It fetches only the entries that are not cached, and verifies the bundle.
 func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
 	policy := merkle.PolicyKey(string(l.country))
 	if l.timeline == 0 {

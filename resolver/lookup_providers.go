@@ -18,8 +18,8 @@ import (
 // providers.
 const providersAtOnce = 4
 
-// withProviders fetches the provider histories that are missing from the verified answer a, and verifies the bundle b again. On
-// failure it returns the incomplete answer together with the error.
+// withProviders fetches the provider histories that the verified answer lacks, and then verifies the bundle again. On failure it
+// returns the incomplete answer together with the error.
 func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
 	providers := l.unproved(a)
 	if len(providers) == 0 {
@@ -50,8 +50,8 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 		steps = append(steps, l.shareProvider(provider))
 	}
 
-	// If this lookup only waits for other lookups' downloads, release its slot. Otherwise the customers of one slow
-	// provider could occupy all of the country's slots.
+	// If this lookup only waits for other lookups' downloads, release its concurrency slot. If waiting lookups kept their slots,
+	// lookups for the customers of one slow provider could occupy all of the country's slots.
 	if !slices.ContainsFunc(steps, func(step *sharedStep) bool { return step.started }) {
 		l.freeSlot()
 	}

@@ -70,8 +70,10 @@ func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
 }
 
 // extendsByTiles reports whether cached tiles prove that the larger log extends the smaller one. The proof goes through an
-// intermediate checkpoint that the larger log is known to extend. This saves a round trip when another lookup stores a checkpoint
-// while this one waits for tiles, because this lookup must then compare its checkpoint with the new one too.
+// intermediate checkpoint that the larger log is known to extend.
+//
+// While a lookup waits for tiles, another lookup may store a new checkpoint. The first lookup must then compare its own
+// checkpoint with the new one too, and extendsByTiles saves it a round trip.
 func (c *proofCache) extendsByTiles(large, small treeHead) bool {
 	c.mu.Lock()
 	recent := slices.Clone(c.recentTiles)

@@ -10,11 +10,11 @@ import (
 
 // A restore can lose both a passport's move abroad and its return. The other countries then point to a history that lacks the
 // stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change, by signing the record
-// again. So the resolver does not check the restored history against the hash chain. It checks it against the repair.Mark that
-// was stored while the passport was abroad (marks.go).
+// again. Even the repaired history does not continue the hash chain that was proved abroad. The resolver therefore checks it
+// against the repair.Mark that was stored while the passport was abroad (marks.go).
 
-// checkMoves checks that a's history extends the source registries' histories. If a restore has lost a move abroad and the
-// return, it checks that the holder has signed the record again.
+// checkMoves checks that the answer's history extends the source registries' histories. If a restore has lost both a move abroad
+// and the return, it checks instead that the holder has signed the record again.
 func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer, q Query) error {
 	var histories []rollback.MoveHistory
 	for _, source := range sources {

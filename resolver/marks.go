@@ -86,8 +86,8 @@ func (s countryStore) needs(record *proof.Subject, known rollback.HighWaterMark)
 	return rollback.OutstandingRepairs(record, marks, abroad), nil
 }
 
-// markAtHome returns the passport's mark from its last proved country, if that is not s.country. Otherwise it returns
-// the zero mark.
+// markAtHome returns the passport's mark from the country in which the passport was last proved to be. If that country is
+// s.country, it returns the zero mark.
 func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ error) {
 	if record.History() == nil {
 		return none, nil

@@ -134,7 +134,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-ctx.Done():
 	}
 	if stall.IsStallError(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
-		// Switch to the next node. Otherwise the lookup's own request would stall at the same node.
+		// Switch to the next node, so that the lookup's own request does not stall at the same node.
 		r.fetcher.transportOf(country).SkipNode(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
 	if !g.isDone() {
@@ -253,7 +253,7 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 }
 
 // makeRoom reserves memory for one more group. If the lookups have advanced past the queue's two oldest groups, the new group
-// replaces the oldest. Otherwise it counts against the country's limit, which all batches share.
+// replaces the oldest. If they have not, the new group counts against the country's limit, which all batches share.
 func (r *prefetcher) makeRoom(at position) bool {
 	q := at.queue
 	if len(q.groups) >= groupsKept && q.groups[1].to <= at.index {
@@ -351,8 +351,8 @@ func (r *prefetcher) close() {
 	r.running.Wait()
 }
 
-// takePrefetched returns the bundle that was prefetched for this lookup, if it matches what the lookup's node would return for q.
-// Otherwise, and on any later call, it returns nil.
+// takePrefetched returns the bundle that was prefetched for this lookup. It returns nil if the bundle is not what the lookup's
+// node would return for q, and on every call after the first.
 func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.prefetch
 	l.prefetch = prefetched{}

@@ -32,11 +32,11 @@ type Options struct {
 	// checkpoints and counts still are. A proof of absence is cached for at most 2 s.
 	Refresh time.Duration
 
-	// Follow lists the countries whose logs the resolver polls every 2 s, until Close. A cached answer from such a
-	// country is dropped as soon as the log shows a change to anything that it depends on. Otherwise it is used for up
-	// to a day, and its Proof names the newest checkpoint whose leaves are all verified. If the log cannot show whether
-	// an answer is current, Refresh applies as usual. Each country takes up to 110 MB of memory. See Resolver.FollowLag
-	// and Resolver.Changes.
+	// Follow lists the countries whose logs the resolver polls every 2 s, until Close. A cached answer from such a country is
+	// dropped as soon as the log shows a change to anything that the answer depends on. Without such a change, the answer is used
+	// for up to a day, and its Proof names the newest checkpoint whose leaves are all verified. If the log cannot show whether an
+	// answer is current, Refresh applies as usual. Each country takes up to 110 MB of memory. See Resolver.FollowLag and
+	// Resolver.Changes.
 	Follow []registry.Country
 
 	// FollowListed, if not nil, is used instead of Follow, for a list that can change, such as the countries in the root zone. It
@@ -51,13 +51,13 @@ type Options struct {
 	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without a new
 	// request, for 1 s at first and for up to 20 s if the failure persists. After three records in a row are unreachable, the
 	// backoff applies to the whole country. Its cached answers are then returned at once, marked as stale, while a background
-	// fetch probes the country. Callers without a cached answer wait for that probe. A lookup outside a Batch waits only 1.25 s
-	// for a silent probe if the breaker rejected a fetch shortly before, because the outage then probably continues.
+	// fetch probes the country. Callers without a cached answer wait for that probe. If the breaker rejected a fetch shortly
+	// before, the outage probably continues. A lookup outside a Batch then waits only 1.25 s for a probe that gets no response.
 	Backoff bool
 
-	// OnFetch is called after each fetch from a country. failure is nil if the answer was proved. For a followed log,
-	// OnFetch is called only for failed reads of the log and for the first success after them. It must not block. It
-	// may be nil.
+	// OnFetch is called after each fetch from a country. The failure argument is nil if the answer was proved. For a followed
+	// log, OnFetch is called only for failed reads of the log and for the first success after them. It must not block. It may be
+	// nil.
 	OnFetch func(country registry.Country, failure *Error)
 
 	// Timeout limits the time that one Resolve spends on one node, across all requests. Default: 10 s. After 2 s the

@@ -17,8 +17,8 @@ import (
 // of log entries that was proved for each subject, and rejects a proof of fewer.
 //
 // A registry that is restored from a backup starts a new log with a higher timeline number, and may have lost its latest changes.
-// Counts carry over to the new log, so such a loss is detected too. For a record, marks.go then decides when it is repaired. The
-// rules are in package rollback.
+// Counts carry over to the new log, so such a loss is detected too. If the loss is in a record, marks.go decides when the record
+// counts as repaired. The rules are in package rollback.
 
 func (s countryStore) count(k merkle.Key) (rollback.HighWaterMark, error) {
 	k = SubjectKey(s.country, k)

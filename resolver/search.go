@@ -23,7 +23,7 @@ const (
 	searchRequestsPerMinute = 6000 // rate limit over all searches; the hinted country and the identifier's country are exempt
 )
 
-// Named values for the budgeted argument of search.ask.
+// Named values for the "budgeted" argument of search.ask.
 const (
 	rateLimited = true
 	exempt      = false
@@ -150,7 +150,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	}
 }
 
-// supersedes reports whether answer a shows a later state of the passport than the other answer. If both have the same Seq, an
+// supersedes reports whether this answer shows a later state of the passport than the other answer. If both have the same Seq, an
 // arrival supersedes a departure.
 func (a *answer) supersedes(other *answer) bool {
 	return a.Seq > other.Seq || a.Seq == other.Seq && a.Status != registry.Moved

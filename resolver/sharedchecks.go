@@ -12,12 +12,12 @@ import (
 // sharedChecks memoises the checks that do not depend on a record. A bundle (the proof of a record) begins with the log's signed
 // checkpoint and the country's policy. Bundles that were prefetched in one request have the same checkpoint and policy, so they
 // share one sharedChecks, and each check runs once for all of them. With Options.ExclusiveCache, all bundles with the same seal
-// share one.
+// share one sharedChecks.
 type sharedChecks struct {
 	*proof.Verifier
 	noFork    memo[struct{}]             // checks that there is no evidence of a fork
 	restarted memo[string]               // compares with earlier checkpoints; yields the log that a restore replaced, if any
-	removed   memo[rollback.RemovedKeys] // yields the accreditation keys that were removed by a policy that a restore lost
+	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal from the policy was lost in a restore
 }
 
 // sealCache caches the sharedChecks of a country's latest seal, so that the log's and witnesses' signatures are verified only

@@ -77,7 +77,7 @@ func (r *Resolver) Current(s *Stamp) bool {
 	return len(s.countries) > 0 // false for the zero Stamp
 }
 
-// unchanged reports whether this process has written none of the values that a stamp has read.
+// unchanged reports whether all the values in a stamp are as they were read. It detects only this process's writes.
 func (s *store) unchanged(stamp *Stamp) bool {
 	return !slices.ContainsFunc(stamp.read, func(x slotVersion) bool { return s.versions[x.slot].Load() != x.version })
 }

@@ -13,7 +13,8 @@ import (
 )
 
 // This file defines where a resolver learns each country's nodes and keys. There are two sources: a trust file that the user
-// supplies (Pinned), and the root zone, which is the federation's signed list of all countries. Demanding combines them.
+// supplies (see Pinned), and the root zone, which is the federation's signed list of all countries. The function Demanding
+// combines the two.
 
 // Trust tells a resolver which nodes to query, and which signatures to require. It must be safe for concurrent use. [Pinned]
 // returns a Trust, and federation.Follower implements it.

@@ -24,8 +24,8 @@ type Zone struct {
 
 	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. The
 	// parameter "key" identifies the unknown key or the newer zone, and "have" is this zone's version. IsNewest may refresh the
-	// zone. It returns true if the zone was refreshed after that key was first seen, and no newer zone was found. Only then is
-	// the node's answer treated as Unverifiable. If IsNewest is nil, the zone is assumed to be the newest.
+	// zone. It returns true if the zone was refreshed after "key" was first seen, and the refresh found no newer zone. The node's
+	// answer is treated as Unverifiable only if the result is true. If IsNewest is nil, the zone is assumed to be the newest.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
@@ -125,8 +125,8 @@ func (l *lookup) awaitZoneCheck(ctx context.Context) error {
 	return err
 }
 
-// compareZones returns an error if a registry follows a newer zone than ours, or a conflicting one. Only that registry's answers
-// are refused, so that one country cannot block all others by logging a made-up version.
+// compareZones returns an error if a registry follows a newer zone than ours, or a conflicting one. The error affects only that
+// registry's answers, so that one country cannot block all others by logging a made-up version.
 func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 	known := p.zone.Load()
 	if known == nil || ours == nil {

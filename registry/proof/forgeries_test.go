@@ -8,12 +8,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// forgery is one way in which a registry could deceive a verifier. A forgery must have exactly one flaw, so its forged entries
-// are still logged correctly.
+// forgery is one way in which a registry could deceive a verifier. A forgery must have exactly one flaw. Forged entries are
+// therefore logged correctly, so that their proofs are valid.
 //
 // In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. Her provider, the vault, has 3: a
 // create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the quorum "both" needs
-// the auditor and one witness. Verify tolerates five minutes of skew, so the cases use six.
+// the auditor and one witness. Verify tolerates five minutes of skew, so the cases exceed that with six minutes.
 type forgery struct {
 	step     int // the violated step of "What a reader checks" in FORMAT.md
 	tamper   func(*verifyArgs)

@@ -336,7 +336,7 @@ func (reg *memRegistry) mapProof(k merkle.Key) Bytes {
 	return p
 }
 
-// history returns a record's history, starting at the leaf with index from.
+// history returns a record's history without its first "from" leaves.
 func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 	k := merkle.RecordKey(string(id))
 	h := &History{ID: id, Map: reg.mapProof(k)}

@@ -45,7 +45,7 @@ type randomHistory struct {
 	passports, organisations []registry.ID
 	seen                     map[merkle.Key]*Subject
 	policySigner             int  // index of the current accreditation key: see accreditationKey
-	skipUndoStack            bool // set if operations share a policy's timestamp, which makes their recovery window ambiguous
+	skipUndoStack            bool // set if operations have the same timestamp as a policy, so that their recovery window is ambiguous
 }
 
 var keyNames = []string{"safe", "phone", "thief"}

@@ -83,7 +83,7 @@ type scene struct {
 }
 
 // newScene registers an accredited vault, and Alice's passport with a strand that the vault has accepted. In the passport's
-// history, a thief makes an update with her phone's key, and she undoes it with the key in her safe.
+// history, a thief makes an update with Alice's phone key, and Alice undoes it with the key in her safe.
 func newScene(tb testing.TB) *scene {
 	tb.Helper()
 	s := &scene{memRegistry: newMemRegistry(tb)}

@@ -43,7 +43,7 @@ func (t *traveller) operate(c registry.Content, signer string) {
 	t.log(actTypes[c.Act], t.last.Message().Compact())
 }
 
-// transfer signs a transfer with the weaker key, so that undo can revert it.
+// transfer signs a transfer with the weaker key, so that t.undo can revert it.
 func (t *traveller) transfer(to registry.Country) {
 	c := t.next(registry.Transfer)
 	c.To = to
@@ -87,8 +87,8 @@ func (t *traveller) moveThrough(countries ...registry.Country) {
 	}
 }
 
-// lengthenWindow logs a policy that doubles the recovery window, so that a transfer whose window has ended falls within the new
-// one.
+// lengthenWindow logs a policy that doubles the recovery window. A transfer whose old window has ended then falls within the new
+// window.
 func (q *verifyArgs) lengthenWindow(signer string) {
 	p := q.nextPolicy(signer)
 	p.RecoveryWindow *= 2

@@ -55,8 +55,8 @@ func (m Mark) Check(record *proof.Subject) NeededRepairs {
 	return n
 }
 
-// checkErased accepts an erasure if it could have followed the marked entries. Its signer cannot be checked, because the entries
-// are gone.
+// checkErased accepts an erasure if it could have followed the entries that m summarises. The erasure's signer cannot be checked,
+// because the entries are gone.
 func (m Mark) checkErased(record *proof.Subject) NeededRepairs {
 	const deactivateAndErase = 2
 	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
@@ -128,8 +128,8 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 		"If only a key that it removed can do that, the owner then signs once more, with the new key", after)
 }
 
-// byOwner reports whether the record's owner signed op. The signer must be the mark's strongest key, or a rotation key of a
-// record (base or op.Record) that has the same keys as the mark.
+// byOwner reports whether the record's owner signed op. That is true if the signer is the mark's strongest key. It is also true
+// if base or op.Record has the same keys as the mark, and lists the signer as a rotation key.
 func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	if digestOf(op.Signer) == m.operation.Strongest {
 		return true
@@ -157,8 +157,8 @@ func (m Mark) lostEnd() registry.Act {
 	return ""
 }
 
-// checkStatus returns what the registry's operator must do, or "". A sale raises the organisation's epoch to end its grants. The
-// epoch must not fall again, or the buyer would get those grants back.
+// checkStatus returns what the registry's operator must do, or "". A sale raises the organisation's epoch, which ends the
+// organisation's grants. A restore must not lower the epoch, or those grants would become valid for the buyer.
 func (m Mark) checkStatus(history *registry.Replay) string {
 	now := statusOf(history)
 	if now == m.status || now.Iat > m.status.Iat && now.Epoch >= m.status.Epoch {

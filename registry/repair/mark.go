@@ -96,8 +96,9 @@ func statusOf(history *registry.Replay) statusMark {
 	return statusMark{Content: digestOf(fmt.Append(nil, a.Status, a.Seq)), Iat: a.Iat, Epoch: a.Epoch}
 }
 
-// ForDestinationCountry converts m into a mark for checking the record in any country that it has since moved to. It keeps only the
-// latest operation, because each country counts its own entries. ok is false if m has no operation.
+// ForDestinationCountry converts m into a mark for checking the record in any country that the record has since moved to. The
+// result keeps only the latest operation, and drops the entry count, because each country counts its own entries. ok is false if
+// m has no operation.
 func (m Mark) ForDestinationCountry() (_ Mark, ok bool) {
 	abroad := Mark{Opening: arrival, operation: m.operation}
 	abroad.operation.Leaving = false
@@ -110,8 +111,8 @@ var arrival = merkle.Opening{Count: 1}
 // IsForDestinationCountry reports whether m came from ForDestinationCountry, in which case its TimelineNumber is meaningless.
 func (m Mark) IsForDestinationCountry() bool { return m.Opening == arrival }
 
-// IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. The parameter abroad is the
-// mark from that country, and must end with the same transfer or a later operation.
+// IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. The argument "abroad" is the
+// mark from that country. For a true result, it must end with the same transfer or a later operation.
 func (m Mark) IsMoveSupersededBy(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }

@@ -87,7 +87,7 @@ func TestSignatureVectors(t *testing.T) {
 	}
 }
 
-// FuzzCutSignature checks that the returned lines are a prefix of the file, and that an error comes without a signature.
+// FuzzCutSignature checks that the returned lines are a prefix of the file, and that no signature is returned with an error.
 func FuzzCutSignature(f *testing.F) {
 	example, _, alice := signedExample(f)
 	f.Add(example)

@@ -17,8 +17,8 @@ import (
 
 // This file decides whether a response came from the gate or from a proxy in front of it (apps/FORMAT.md, "Whose answer it is").
 
-// HeaderGate marks a response as the gate's own. A gate that has FeatureMark sets it on every response. It does not protect
-// against a hostile proxy.
+// HeaderGate marks a response as the gate's own. A gate that has FeatureMark sets the header on every response. The header does
+// not protect against a hostile proxy.
 const HeaderGate = "Dcann-Gate"
 
 // ErrNoGate is wrapped by Discover's error, along with Unreachable, if a server other than a gate responds with 404. The provider
@@ -68,9 +68,9 @@ func unanswered(r *http.Request, err error) error {
 	return err
 }
 
-// CheckAnswer returns nil if the response to r came from the gate itself, whatever its status. Otherwise it closes the body and
-// returns an error with the reason Unreachable, or RateLimited or TooLarge if a proxy enforced such a limit. Session's methods
-// already call it.
+// CheckAnswer returns nil if the response to r came from the gate itself, whatever its status. For any other response, it closes
+// the body and returns an error. The error's reason is Unreachable, or RateLimited or TooLarge if a proxy enforced such a limit.
+// Session's methods already call CheckAnswer.
 func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 	own := hasDcannGateHeader(answer.Header)
 	switch {
@@ -164,7 +164,7 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 	}
 
 	// The reasons "revoked" and "expired" make a company delete data, so accept them only with the gate's headers. An API gateway
-	// may use the same words about its own credentials.
+	// in front of the gate may use the same words about the gateway's own credentials.
 	if isEnding(p.Reason) {
 		return p, hasGateHeaders(answer.Header)
 	}
@@ -244,8 +244,8 @@ func complete(v any) bool {
 	return false
 }
 
-// confirm closes the empty response to a write, and checks that the write took effect. The status is only trusted if the response
-// has the gate's headers. A proxy may strip them, and then confirm calls readBack instead.
+// confirm checks that a write took effect, and closes the response's empty body. It trusts the status only if the response has
+// the gate's headers. If a proxy has stripped those headers, confirm calls readBack instead.
 func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
 	answer.Body.Close()
 	if hasGateHeaders(answer.Header) {

@@ -126,8 +126,8 @@ type CopiedFiles struct {
 	Names []string `json:"names"`
 }
 
-// MaxCopied is the maximum number of names in CopiedFiles. It is small so that a slow upstream can delete them within one
-// request.
+// MaxCopied is the maximum number of names in CopiedFiles. It is small so that a slow upstream can delete that many files within
+// one request.
 const MaxCopied = 20
 
 // Copied is the "copied" query parameter of the DELETE that removes the old folder at the end of a move.
@@ -164,7 +164,7 @@ type Place struct {
 	ID         string `json:"id"`
 	Path       string `json:"path"`
 	State      string `json:"state"`
-	Disclosure string `json:"disclosure,omitzero"` // only set in a Holder: the one that the record lists, or else the newest
+	Disclosure string `json:"disclosure,omitzero"` // set only in a Holder: the disclosure in the record, or else the newest
 
 	// These fields hold the state of a move. From stays set after the move, so that each of the holder's devices can find the old
 	// vault.
@@ -172,7 +172,7 @@ type Place struct {
 	Arrived bool `json:"arrived,omitzero"` // the move into this folder is finished
 	To      End  `json:"to,omitzero"`
 	Frozen  bool `json:"frozen,omitzero"` // the folder is read-only
-	Used    bool `json:"used,omitzero"`   // it was in use before the move, so it may hold files that are not copies
+	Used    bool `json:"used,omitzero"`   // in use before the move, so it may hold files that the move did not copy
 }
 
 // Live is the status of a grant that has not ended and is not paused.
@@ -229,8 +229,8 @@ type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
 
-	// Omitted counts the upstream's entries whose names the gate cannot serve. It is also 1 for a folder that the upstream lists
-	// but does not serve.
+	// Omitted counts the upstream's entries whose names the gate cannot serve. It is set to 1 for a folder that the upstream
+	// lists but does not serve.
 	Omitted int `json:"omitted,omitzero"`
 }
 

@@ -43,8 +43,8 @@ func ParseDigest(h http.Header) (sum []byte, err error) {
 }
 
 // CheckBody wraps the body of a GET response so that it is checked against HeaderDigest. On a mismatch, the last read fails with
-// Damaged instead of returning the final bytes. Partial responses and those without a digest are not checked. name appears in the
-// error.
+// Damaged instead of returning the final bytes. Partial responses and those without a digest are not checked. The given name
+// identifies the file in the error.
 func CheckBody(answer *http.Response, name string) {
 	want, err := ParseDigest(answer.Header)
 	whole := answer.StatusCode == http.StatusOK && answer.Header.Get("Content-Encoding") == ""

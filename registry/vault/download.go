@@ -14,7 +14,7 @@ import (
 )
 
 // download opens the file at route. If the connection breaks, the body tries to resume for up to ResumeFor. The content is
-// checked against the file's digest. name appears in errors.
+// checked against the file's digest. The given name identifies the file in errors.
 func (s *Session) download(ctx context.Context, route, name string) (*http.Response, error) {
 	answer, err := s.send(ctx, http.MethodGet, route, nil, nil)
 	if err != nil {
@@ -49,7 +49,8 @@ func resumable(answer *http.Response) bool {
 	}
 
 	// A file at an upstream has no digest. Servers such as nginx derive the ETag from the file's size and its modification time
-	// in seconds. So the ETag identifies the content only after that second has passed (RFC 9110, section 8.8.2.2).
+	// in seconds. The file can change again within the same second, so the ETag identifies the content only after that second has
+	// passed (RFC 9110, section 8.8.2.2).
 	modified, err := http.ParseTime(h.Get("Last-Modified"))
 	if err != nil {
 		return hasStrongETag(h)
@@ -81,11 +82,11 @@ type resumingBody struct {
 
 	size    int64     // the file's size; negative while unknown
 	offset  int64     // how many bytes Read has returned
-	broken  error     // the error with which part ended early
+	broken  error     // the error that cut short the body in the part field
 	brokeAt time.Time // time of the first failure since the last byte arrived
 	final   error     // the sticky error that every further Read returns
 
-	mu   sync.Mutex    // guards part: during a move, a transport reads while another goroutine may call Close
+	mu   sync.Mutex    // guards the part field: during a move, a transport reads while another goroutine may call Close
 	part io.ReadCloser // the body of the latest response; only Read replaces it
 }
 
@@ -160,7 +161,7 @@ func (b *resumingBody) backOff() bool {
 // requestRest sets b.part to a body that begins at b.offset, or reports that the file has changed.
 func (b *resumingBody) requestRest() (changed bool, _ error) {
 	from := b.offset
-	if b.size < 0 { // repeat the last byte, because the range would be invalid if the whole file has arrived
+	if b.size < 0 { // request the last byte again: if the whole file has arrived, a range after it would be invalid
 		from = max(from-1, 0)
 	}
 	header := http.Header{"Range": {fmt.Sprintf("bytes=%d-", from)}}

@@ -28,7 +28,7 @@ type Gate struct {
 
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
-	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
+	features  *[]Feature    // a pointer, so that Gate stays comparable; nil if the gate lists none
 	fileBytes int64         // maximum file size; 0 if the gate announces none
 	closed    bool          // the provider has deactivated its record
 	strict    bool          // require the gate's headers on every 2xx, because the metadata response had them
@@ -45,11 +45,11 @@ func (g *Gate) CheckSize(size int64) error {
 	return nil
 }
 
-// Discover returns a client for a provider's gate. record must be the provider's verified record, which alone determines the
-// issuer and token URL. Anybody can register someone else's URL, so the gate's metadata must also name this provider. A company
-// should first check that the provider is active.
+// Discover returns a client for a provider's gate. The record must be the provider's verified record, and is the only source of
+// the issuer and token URLs. Anybody can register someone else's URL, so the gate's metadata must also name this provider. A
+// company should first check that the provider is active.
 //
-// The provider chooses the address, so transport should come from package federation/fetch. Redirects are never followed.
+// The provider chooses the address, so the transport should come from package federation/fetch. Redirects are never followed.
 func Discover(ctx context.Context, provider registry.ID, record *registry.Record, transport http.RoundTripper) (*Gate, error) {
 	if record == nil || len(record.Endpoints) == 0 {
 		return nil, grant.Errorf(grant.ProviderInactive, "cannot find the gate: "+

@@ -32,7 +32,7 @@ func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []stri
 			return s.call(ctx, http.MethodPost, PathPlaces+url.PathEscape(id), "application/json", body, new(CopiedFiles))
 		})
 		// Ignore WrongMethod, which a 0.21.0 gate may return during an upgrade. The DELETE below then either deletes the whole
-		// folder, or fails so that the wallet compares the folder again.
+		// folder or fails. If it fails, the wallet compares the folder again.
 		if err != nil && !errors.Is(err, WrongMethod) {
 			return err
 		}

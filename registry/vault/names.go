@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The maximum lengths of a file name and of each path segment in it. They count the bytes of the result of StoredName.
+// The maximum lengths of a file name and of each path segment in it, in bytes. They apply to the result of StoredName.
 const (
 	MaxName    = 1024
 	MaxSegment = 255
@@ -59,8 +59,8 @@ func unsafe(c rune) bool {
 	return unicode.IsControl(c) || c > 0x7f && unicode.Is(unicode.Bidi_Control, c)
 }
 
-// storedPercent replaces a % that precedes two hexadecimal digits. Some servers would decode such a % a second time, and older
-// clients reject a listing that contains one.
+// storedPercent replaces a "%" that precedes two hexadecimal digits. Some servers would decode such a sequence a second time, and
+// older clients reject a listing that contains one.
 const storedPercent = "\u2052" // ⁒
 
 // StoredName returns the form of a name that URLs and listings use: "a%20b" becomes "a⁒20b". Session converts names

@@ -148,7 +148,7 @@ func (s *Session) Disclose(ctx context.Context, id, disclosure string) (Place, e
 }
 
 func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Place, _ error) {
-	if HasFolders(r.Invitation) { // the code may be for another vault, which must not see it
+	if HasFolders(r.Invitation) { // the code may be for another vault, so this vault must not see it
 		return p, ErrHasFolders
 	}
 

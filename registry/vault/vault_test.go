@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// In each case, a fake gate sends one hostile response, for the path that ends in the case's route. The tests of apps/gate cover
-// honest gates.
+// In each case, a fake gate sends one hostile response, to the request whose path ends in the case's route. The tests of
+// apps/gate cover honest gates.
 func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	key := testkit.Key()

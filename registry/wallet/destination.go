@@ -14,8 +14,8 @@ import (
 )
 
 // A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. A restore can cause such a
-// rejection: the destination must continue from the entries that its log already has for the passport, and these may then differ
-// from the passport's history.
+// rejection. The passport's history must continue the entries that the destination's log already has for it, and after a restore
+// the two may differ.
 
 // CheckDestination checks that the destination registry can accept the passport from the source, and returns an error of kind
 // Conflict if not. Call it before signing a transfer, as Move does. It allows a move to be repeated if the source lost that move
@@ -130,9 +130,9 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased, which
-// leaves no history to compare. It returns false if the passport lived in that country before and its registry has been restored
-// since, because the erased record may then date from that earlier stay. home may be nil.
+// erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased. An erasure
+// leaves no history to compare. The result is false if the passport lived in that country before and that country's registry has
+// been restored since, because the erased record may then date from the earlier stay. The bundle "home" may be nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false
@@ -146,8 +146,8 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 
-// hasMove reports whether the history in home, the bundle from a passport's current country, includes the move that the source
-// has closed. If that move repeats one that a restore lost, the lost move counts too.
+// hasMove reports whether a passport's history includes the move that the source has closed. The history comes from "home", the
+// bundle from the passport's current country. If the closed move repeats a move that a restore lost, the lost move counts too.
 func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
 		return true

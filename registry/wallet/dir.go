@@ -134,8 +134,8 @@ func (d Dir) KeepStrand(passport registry.ID, strand registry.Disclosure) error 
 	return durable.Replace(filepath.Join(dir, name), append(text, '\n'), 0o600)
 }
 
-// Strands returns a passport's saved disclosures. Several can share a strand ID, but the record lists at most one of those. It
-// also reads the older file layout, in which a file is named after the strand ID alone.
+// Strands returns a passport's saved disclosures. Several disclosures can share a strand ID, but the record lists at most one of
+// them. Strands also reads the older file layout, in which a file is named after the strand ID alone.
 func (d Dir) Strands(passport registry.ID) ([]registry.Disclosure, error) {
 	if d == "" {
 		return nil, nil

@@ -39,8 +39,8 @@ func follow(history *registry.Replay, act registry.Act) *Draft {
 	return &Draft{Content: registry.Content{Act: act, ID: head.ID, Prev: head.Head, Seq: head.Seq + 1}}
 }
 
-// Sign signs the draft with a rotation key, dated now. A registry compares that time with its own clock. Errors from key are
-// passed through; all others are of kind Invalid or TooLarge.
+// Sign signs the draft with a rotation key, and dates it with the given time. A registry compares that time with its own clock.
+// Errors from key are passed through; all others are of kind Invalid or TooLarge.
 func (d *Draft) Sign(key jws.Signer, now time.Time) (*registry.Operation, error) {
 	content := d.Content
 	content.Iat = now.Unix()

@@ -49,7 +49,8 @@ func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key j
 	}
 }
 
-// TakenKeyIDs returns the ids that the past operations, including undone ones, have assigned to any key other than except.
+// TakenKeyIDs returns the ids that the past operations, including undone ones, have assigned to keys. It ignores the key given as
+// "except".
 func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool {
 	taken := map[string]bool{}
 	for _, accepted := range past {

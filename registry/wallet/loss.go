@@ -31,8 +31,8 @@ type Loss struct {
 	needs   repair.NeededRepairs
 }
 
-// lossIn compares a new proof with the saved one. It returns nil unless the registry was restored between the two. It also
-// returns nil if the saved proof does not verify, since its changes then cannot be signed again.
+// lossIn compares a new proof with the saved proof. It returns nil unless the registry was restored between the two. It also
+// returns nil if the saved proof does not verify, because the lost changes then cannot be signed again.
 func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 	kept := t.Kept.Proof
 	if kept == nil || kept.Country() != t.Bundle.Country() || kept.Seal.Epoch >= t.Answer.Epoch {
@@ -141,9 +141,9 @@ func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss compares "now", the record's current proof, with the record's newest proof in proofs/lost. It fails with kind
-// Conflict if the owner must sign again before clients that saw the lost proof will accept the record. An unreadable proof is
-// ignored.
+// CheckAcceptedLoss compares a record's current proof (the argument "now") with the record's newest proof in proofs/lost. It
+// fails with kind Conflict if clients that saw the lost proof will reject the record until the owner signs again. An unreadable
+// proof is ignored.
 func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 	if now.Record(id).History() == nil {
 		return nil

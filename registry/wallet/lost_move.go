@@ -25,8 +25,9 @@ type lostMove struct {
 
 func (e lostMove) Unwrap() error { return e.error }
 
-// leftBeforeRestore takes two countries' proofs of the same passport. It reports whether the country that issued "restored" has
-// lost a move that "abroad" contains, and returns that move's destination. Both proofs must be verified, and either may be nil.
+// leftBeforeRestore reports whether a country has lost a passport's move in a restore, and returns that move's destination. The
+// argument "restored" is that country's proof of the passport, and "abroad" is another country's proof, which contains the move.
+// Both proofs must be verified, and either may be nil.
 func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, left bool) {
 	if abroad == nil || restored == nil || abroad.Country() == restored.Country() {
 		return "", false

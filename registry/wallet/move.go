@@ -26,8 +26,8 @@ type Closing struct {
 }
 
 // FetchClosing fetches a Closing that includes the private strands in the "granted" list. Strands that the passport no longer
-// lists are not revealed to the source. fetch must call client.Client.Bundle for the passport, and its error is returned
-// unchanged.
+// lists are not revealed to the source. The fetch function must call client.Client.Bundle for the passport, and its error is
+// returned unchanged.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})
 	if err != nil || len(c.Bundle.Record.Entries) == 0 {

@@ -39,9 +39,9 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	return FetchClosing(m.privateStrands, fetch)
 }
 
-// choose sets m.Discreet by calling m.Hide. It does so at most once, and only if a provider has accepted a private strand. The
-// choice matters because gates never accept private strands: to replace an acceptance that is left behind, the holder must ask
-// the provider.
+// choose sets m.Discreet by calling m.Hide. It does so at most once, and only if a provider has accepted a private strand.
+// Leaving an acceptance behind has a cost: gates never accept private strands, so the holder must ask the provider for a new
+// acceptance.
 func (m *mover) choose(accepted []string) (err error) {
 	if m.Discreet || m.Hide == nil || len(accepted) == 0 {
 		return nil

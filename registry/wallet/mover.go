@@ -31,9 +31,9 @@ type Move struct {
 	Overdue  time.Duration // how long after the window's end to wait for the source to close the passport
 	Discreet bool          // leave private strands' acceptances behind: see Closing.LeaveBehind
 
-	// Hide decides whether private strands' acceptances are left behind, because the move would make them public. It is called
-	// only if Discreet is false and a provider has accepted a private strand. It receives the IDs of the accepted private
-	// strands, and returns the value for Discreet. If Hide is nil, the acceptances move with the passport.
+	// Hide decides whether to leave private strands' acceptances behind. Moving them would make them public. Hide is called only
+	// if Discreet is false and a provider has accepted a private strand. It receives the IDs of the accepted private strands, and
+	// returns the value for Discreet. If Hide is nil, the acceptances move with the passport.
 	Hide func(strands []string) (bool, error)
 }
 
@@ -175,7 +175,7 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 	}
 
 	// Do not submit the arrival if the destination's entries differ from the passport's history. The destination might accept the
-	// passport, but could never prove it.
+	// passport, but could never serve a valid proof of it.
 	refusal := registry.Errorf(registry.Conflict, "the passport %s has not arrived: the log of country %s has other entries of it "+
 		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
 		m.ID, m.To)

@@ -86,8 +86,8 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	return nil
 }
 
-// Kept loads the wallet's saved state for a record. Call it before fetching the bundle for Compare, because another process may
-// save a newer proof in between. The error's kind is Invalid for a damaged proof.
+// Kept loads the wallet's saved state for a record. Call it before fetching the bundle for Compare. In the other order, another
+// process could save a proof that is newer than the bundle. The error's kind is Invalid for a damaged proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
 	k := Kept{Since: make(map[registry.OpID]registry.Act), signed: make(map[registry.OpID]bool)}
 	signed, _ := hostfs.ReadDir(d.signed(id)) // the directory usually does not exist
@@ -124,7 +124,8 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 }
 
 // KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the previously saved state,
-// which the caller passes in the "before" parameter. Call Kept.Review first: if the two proofs disagree, the old one is evidence.
+// which the caller passes in the "before" parameter. Call Kept.Review first: if the new proof contradicts the old proof, the old
+// proof must be kept as evidence.
 func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {

@@ -23,8 +23,8 @@ type Proved struct {
 	Kept   Kept // the wallet's saved state before this proof
 	News   News
 
-	// Loss is set if the registry has lost some of Kept's changes in a restore. Until they are signed again, Prove also returns
-	// an error.
+	// Loss is set if a restore of the registry has lost some of the changes in the Kept field. Until those changes are signed
+	// again, Prove also returns an error.
 	Loss *Loss
 
 	// Untimely is set if the proof is too old or too new according to this machine's clock. Accept and KeepKnown reject such a
@@ -42,8 +42,8 @@ func (w *Wallet) Accept(t Proved) error {
 	return w.keep(t)
 }
 
-// KeepKnown saves a proof only if it has no News. Otherwise it keeps the old proof, so that every check reports the News again,
-// and fails with kind Conflict (Gone for an erasure). While a Loss is unrepaired, it fails with kind Unverifiable.
+// KeepKnown saves a proof only if it has no News. If there is News, KeepKnown fails with kind Conflict (Gone for an erasure), and
+// keeps the old proof so that every check reports the News again. While a Loss is unrepaired, it fails with kind Unverifiable.
 func (w *Wallet) KeepKnown(t Proved) error {
 	if err := t.Loss.unfinished(); err != nil {
 		w.sayNews(t)

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Recover returns a draft that undoes an operation and all later ones. Its Record is a copy of the record before that operation.
-// If a key was stolen, replace it in that Record: see [RestoredSigners]. The error's kind is Forbidden if undo is not an
-// operation that is in effect.
+// Recover returns a draft that undoes the given operation and all later ones. The draft's Record is a copy of the record before
+// that operation. If a key was stolen, replace it in that Record: see [RestoredSigners]. The error's kind is Forbidden if the
+// given operation is not in effect.
 func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 	for _, s := range history.Lineage().Stack {
 		if s.Op != undo {
@@ -55,7 +55,7 @@ func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []r
 			return nil, err
 		}
 
-		// The registry's own rules decide what key can undo, so they are not repeated here.
+		// Let the registry's own rules decide whether this key can undo the operation, instead of repeating the rules here.
 		if history.Check(op, registry.MillisOf(now)) == nil {
 			able = append(able, s)
 		}

@@ -20,12 +20,14 @@ func (l *Loss) Repairable() bool {
 }
 
 // ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if clients that saw
-// the lost changes reject it. The lost changes may be a thief's, so a repair must not bring back the keys that they added.
+// the lost changes reject it. That is because the lost changes may be a thief's, and a repair must not bring back the thief's
+// keys.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an
-// operation that lists a new device's key. If this wallet did not make the operation, the backup's strongest key must have signed
-// it, and clients must accept it. A key's rank in a later record is not enough, because a thief can rank a stolen key first.
+// operation that lists a new device's key. An operation that this wallet did not make counts only if the backup's strongest key
+// signed it, and clients accept it. A key's rank in a record after the backup proves nothing, because a thief can rank a stolen
+// key first.
 func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
@@ -137,8 +139,8 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 }
 
 // wanted returns the record that the repair should produce. Normally that is the saved record. But the owner may have signed
-// since the restore, for example to recover with new keys. Then wanted starts from the current record, and applies the key
-// removals and strand changes of the lost operations. It never removes the key that signed the recovery, which may be the only
+// since the restore, for example to recover with new keys. The result is then the current record, with the key removals and
+// strand changes of the lost operations applied. The key that signed the recovery is never removed, because it may be the only
 // recovery sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()

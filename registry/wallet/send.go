@@ -42,12 +42,13 @@ func mayBeTaken(err error, l Letter) Unanswered {
 	return Unanswered{cause.OutcomeUnknown.Attach(err), l}
 }
 
-// Send signs an object, saves its private strands, writes it to the outbox, and submits it. For an operation, it then waits for
-// the proof and saves that. c should read with wire.Linearizable.
+// Send signs an object, saves its private strands, writes it to the outbox, and submits it. For an operation, Send then waits for
+// the proof and saves it. c should read with wire.Linearizable.
 //
-// If the outbox already holds an object, Send resubmits that one, which is safe because submission is idempotent. Send signs a
-// new object in two cases. Either the registry definitively rejects the old one, usually for its age, which shows that it was
-// never accepted. Or the old one is an accepted statement that a newer statement may have replaced.
+// If the outbox already holds an object, Send resubmits that object, which is safe because submission is idempotent. Send then
+// signs a new object only in two cases. In the first, the registry definitively rejects the old object, usually for its age,
+// which shows that it was never accepted. In the second, the old object is an accepted statement that a newer statement may have
+// replaced.
 //
 // After a success, the object is still in the outbox: call Outbox.Empty once the result is safely recorded. The error is
 // Unanswered if the outcome is unknown.
@@ -105,8 +106,8 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 	}
 }
 
-// prepare returns the object to send, after saving everything that must survive a crash. again is true if the outbox already held
-// the object.
+// prepare returns the object to send, after saving everything that must survive a crash. The result "again" is true if the outbox
+// already held the object.
 func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter, again bool, err error) {
 	l, again = s.Outbox.Letter()
 	if again {
@@ -160,8 +161,8 @@ func (w *Wallet) keepStrands(l Letter) error {
 	return nil
 }
 
-// later returns a Unix time after iat, and waits up to a second for the clock to reach it. The later time makes an object that is
-// signed again differ from the original. The wait keeps a statement from being dated in the future, which would make the registry
+// later returns a Unix time after iat, and waits up to a second for the clock to reach that time. With a later iat, a re-signed
+// object differs from the original. Without the wait, a statement could be dated in the future, and the registry would then
 // reject the next statement as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
@@ -178,8 +179,8 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	}
 
 	if l.IsStatement() {
-		// A record does not show acceptances of private strands. The comparison below therefore never matches such an acceptance,
-		// and it is always signed again.
+		// A record does not show acceptances of private strands. The comparison below therefore never finds such an acceptance,
+		// so that acceptance is always signed again.
 		record, err := c.Record(ctx, l.ID)
 		if err == nil && record.Position != taken.Position {
 			err = outdated("a newer statement may have replaced it since")

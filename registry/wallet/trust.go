@@ -22,7 +22,7 @@ type Trusted struct {
 	From string // the file's source, for messages
 }
 
-// ErrNoTrust is returned by Wallet.Trust to defer to the wallet's default trust rules.
+// ErrNoTrust is the error that a Wallet.Trust function returns to make the wallet use its default trust rules.
 var ErrNoTrust = errors.New("there is no trust file")
 
 // ReadTrust reads a trust file. The error is fs.ErrNotExist if there is none.

@@ -63,7 +63,7 @@ func (inv *StrandInventory) EffectsOf(seq uint64) Effects {
 }
 
 // EffectsOfUndoneOperation is like EffectsOf, for an operation that is being undone. It does not warn about the consequences of
-// an identity change, because the undo ends them.
+// an identity change, because the undo ends those consequences.
 func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) Effects {
 	e := inv.EffectsOf(seq)
 	for i := range e {

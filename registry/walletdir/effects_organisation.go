@@ -12,8 +12,8 @@ import (
 )
 
 // thefts returns the keys that op lists as stolen. An organisation declares a theft by backdating a key's retirement to before
-// the operation. Later operations repeat the retirement time, so thefts compares it only with the first operation that listed
-// that retirement.
+// the operation. Later operations repeat the retirement time, so that time is compared only with the date of the first operation
+// that listed it.
 func (inv *StrandInventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil

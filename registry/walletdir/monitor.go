@@ -33,7 +33,7 @@ type Notice struct {
 }
 
 // NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
-// erasure. advice returns the closing lines, which tell the holder what to do about these operations.
+// erasure. The advice function returns the closing lines, which tell the holder what to do about these operations.
 func NoticeOfChanges(id registry.ID, news wallet.News, inv *StrandInventory, now time.Time,
 	advice func(ops []string) []string) Notice {
 	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
@@ -133,7 +133,7 @@ func (m Monitor) ReportFailure(cause error) error {
 }
 
 // notify sends a notice, unless it was sent recently. It records the notice only if m.Notify succeeds, so that the next check
-// retries.
+// retries a failed notice.
 func (m Monitor) notify(s *checkState, n Notice) error {
 	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
 	if age := m.Now.Sub(s.ToldAt); !untold && age >= 0 && age < remindAfter {
@@ -147,8 +147,8 @@ func (m Monitor) notify(s *checkState, n Notice) error {
 	return nil
 }
 
-// update loads the state, calls change() on it, and saves it. A file error must not suppress notices, so change() is still called
-// after one, with an empty state and remembers = false.
+// update loads the state, passes it to the change function, and saves it. A file error must not suppress notices. After such an
+// error, the function is therefore still called, with an empty state and with "remembers" set to false.
 func (m Monitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: Version}
@@ -165,8 +165,8 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 	return cmp.Or(err, writeErr)
 }
 
-// ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if it
-// cannot be undone.
+// ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. The result "until"
+// is zero if the operation cannot be undone.
 func ExplainOperation(inv *StrandInventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
 	for _, text := range inv.EffectsOf(o.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)

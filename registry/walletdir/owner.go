@@ -54,7 +54,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 	return o, nil
 }
 
-// Ready reports whether the wallet's set-up is complete, which means that its passport has listed the device's keys.
+// Ready reports whether the wallet's set-up is complete, which means that the passport lists the device's keys.
 func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
 
 // CheckReady returns an error of kind Invalid if the wallet directory has no passport to open.

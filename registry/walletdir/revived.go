@@ -22,8 +22,8 @@ func CheckOldRecoverySheetIsInvalid(history *registry.Replay, dir wallet.Dir) er
 		history.InForce().Rotation[0]))
 }
 
-// StrongestKeyLostInRestore returns the new first key whose addition a restore has lost. It returns "" if
-// CheckOldRecoverySheetIsInvalid would succeed.
+// StrongestKeyLostInRestore returns the passport's new strongest key if a restore has lost the change that added that key. It
+// returns "" if CheckOldRecoverySheetIsInvalid would succeed.
 func StrongestKeyLostInRestore(history *registry.Replay, dir wallet.Dir) jws.Multikey {
 	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
 		return ""

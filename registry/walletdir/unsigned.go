@@ -125,8 +125,8 @@ func (u UnsignedChange) Sign(key jws.Signer, at time.Time) (*registry.Operation,
 	return op, history.Check(op, max(registry.MillisOf(at), history.Lineage().Updated))
 }
 
-// draftAt returns the draft with its key retirement times moved to the signing time. Leaving them at the time of preparation
-// would backdate them, which declares the keys stolen.
+// draftAt returns the draft with its key retirement times moved to the signing time. If they stayed at the time of preparation,
+// the retirements would be backdated, which declares the keys stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	if !OperationRetiresKey(u.Draft.Content) {
 		return u.Draft

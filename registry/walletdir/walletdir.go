@@ -32,7 +32,8 @@ func Read(path string, into any) error {
 	return nil
 }
 
-// ReadStreaming is like Read, but does not hold the whole file in memory. version must point to the "v" field of into.
+// ReadStreaming is like Read, but does not hold the whole file in memory. The version argument must point to the "v" field of the
+// value being decoded.
 func ReadStreaming(path string, into any, version *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {

@@ -31,8 +31,8 @@ type Overrule struct {
 	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups is a special value for Overrule.Witness. It overrides the objection that the backup files contain writes that
-// are newer than a voter's data.
+// OverruleBackups is a special value for Overrule.Witness. It overrides a different objection: that the backup files contain
+// newer writes than a voter's data.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
@@ -119,8 +119,9 @@ type RecordedBackup struct {
 type RestoreLoss struct {
 	Log string `json:"log"` // origin of the previous log
 
-	// Lost is the number of entries, including seals, that the witness cosigned after the last entry known to have survived.
-	// Witness names the witness that saw the most entries. Both are absent if no witness knows where the previous log ended.
+	// Witness names the witness that saw the most entries of the previous log. Lost is the number of entries, including seals,
+	// that this witness cosigned beyond the last entry known to have survived. Both are absent if no witness knows where the
+	// previous log ended.
 	Lost    *int64 `json:"lost,omitempty"`
 	Witness string `json:"witness,omitempty"`
 }
@@ -172,8 +173,8 @@ type NodeStatus struct {
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // it is caught up, has no faults, and recently contacted a leader
 
-	// Release is the member's release number, such as 0.22.0. In a build from source, Version does not include that number.
-	// Earlier releases omit the field.
+	// Release is the member's release number, such as 0.22.0. It is separate from Version, which lacks the number in a build from
+	// source. Earlier releases omit the field.
 	Release string `json:"release,omitempty"`
 
 	Stale bool `json:"stale,omitzero"` // it refuses lookups, because its data may be too old
@@ -189,7 +190,7 @@ type NodeStatus struct {
 // CheckReport compares the state of all members at one index.
 type CheckReport struct {
 	Index uint64      `json:"index"`
-	Equal bool        `json:"equal"` // all members returned the same hash; with Full, their rows match it
+	Equal bool        `json:"equal"` // all members returned the same hash; with Check.Full, their rows also match that hash
 	Full  bool        `json:"full"`
 	Nodes []NodeCheck `json:"nodes"` // sorted by name
 }

@@ -17,7 +17,8 @@ const (
 	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
 	HeaderKnownSize = "Dcann-Known-Size"
 
-	// HeaderGrowth, in the response, is the ConsistencyProof from that size to the bundle's checkpoint, if the checkpoint is larger.
+	// HeaderGrowth, in the response, is the ConsistencyProof from the size in HeaderKnownSize to the bundle's checkpoint. It is
+	// sent only if that checkpoint is larger.
 	HeaderGrowth = "Dcann-Growth"
 )
 

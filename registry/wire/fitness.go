@@ -7,8 +7,8 @@ type Fitness string
 // The grades of Fitness, from best to worst.
 const (
 	Fit      Fitness = "fit"
-	Impaired Fitness = "impaired" // if it led, writes would be slow or have no proofs
-	Unable   Fitness = "unable"   // if it led, no write would succeed
+	Impaired Fitness = "impaired" // with this node as leader, writes would be slow or have no proofs
+	Unable   Fitness = "unable"   // with this node as leader, no write would succeed
 )
 
 // Ability is something that a leader must be able to do. Later releases may add others.

@@ -41,7 +41,7 @@ const (
 const (
 	HeaderTimeout = 10 * time.Second         // for the headers of a request
 	BodySilence   = 10 * time.Second         // how long the sender of a body may stall
-	BodyRate      = 2 << 10                  // bytes per second; time lost below this rate counts towards BodySilence
+	BodyRate      = 2 << 10                  // minimum bytes per second; any delay from sending more slowly counts towards BodySilence
 	BodyTimeout   = 5 * time.Minute          // for a whole body
 	WriteTimeout  = 30 * time.Second         // for the client to read the next 64 KiB of a response
 	AnswerTimeout = 2*MaxWait + WriteTimeout // from a request to the end of a response of at most 64 KiB
@@ -49,8 +49,8 @@ const (
 	StreamLife    = time.Hour                // the lifetime of an event stream; the client then reconnects
 )
 
-// The concurrency limits. A client address that has reached its limit gets an error of kind Quota. An address with no request in
-// progress gets Unavailable if the node is short of capacity. Both errors say when to retry.
+// The concurrency limits. A client address that has reached its limit gets an error of kind Quota. If the node itself is short of
+// capacity, even an address with no request in progress is refused, with Unavailable. Both errors say when to retry.
 const (
 	MaxStreams            = 1000 // event streams on one node
 	MaxStreamsPerAddress  = 32
@@ -61,7 +61,7 @@ const (
 )
 
 // SiteShares is the limit for a whole IPv6 /48, as a multiple of the per-address limit. It is needed because each /64 counts as
-// one address, and one customer may have a /48, which contains 65,536 such networks.
+// one address, and one customer may have a /48, which counts as 65,536 addresses.
 const SiteShares = 8
 
 // The extra cost of expensive requests, charged against the limit on requests per second.

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ProblemBase is the prefix of every problem type that the registry defines. The error kind follows it (RFC
-// 9457, section 3.1.1).
+// ProblemBase is the prefix of every problem type that the registry defines. A problem type is this prefix followed by the error
+// kind (RFC 9457, section 3.1.1).
 const ProblemBase = "https://dcann.org/problems/"
 
 // TypeBlank is the type of a problem that says no more than its HTTP status, such as 405, 415, or 404 for a
@@ -192,9 +192,9 @@ func known(k registry.Kind) bool {
 	return false
 }
 
-// ReadProblem returns the typed error for a non-2xx response. body may be anything. If it is not a problem
-// document, it did not come from a registry, and the error says so. If the body has no retryAfter, the
-// Retry-After header is used, in seconds or as a date. now is the client's current time.
+// ReadProblem returns the typed error for a non-2xx response. The body may be anything. If it is not a problem document, the
+// response did not come from a registry, and the error says so. If the body has no retryAfter, the Retry-After header is used, in
+// seconds or as a date. The argument "now" is the client's current time.
 func ReadProblem(status int, header http.Header, body []byte, now time.Time) *registry.Error {
 	p, unread := decodeProblem(status, header, body)
 	if p.RetryAfter == 0 {
@@ -241,7 +241,7 @@ func mediaType(contentType string) string {
 	return strings.ToLower(strings.TrimSpace(name))
 }
 
-// IsMediaType reports whether a Content-Type header names want. It ignores parameters.
+// IsMediaType reports whether a Content-Type header has the wanted media type. It ignores parameters.
 func IsMediaType(contentType, want string) bool { return mediaType(contentType) == want }
 
 // Decode parses one of this package's JSON bodies into v. It ignores unknown fields, so that a client can

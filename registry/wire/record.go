@@ -29,8 +29,8 @@ type Record struct {
 	// AccreditedUses are the uses in Record that the accreditation covers. It is empty unless the organisation is active.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
-	// LastEndpoints are a deactivated organisation's last endpoints. A company can still query them for the grant that replaces
-	// its old one. Only a resolver sends this field.
+	// LastEndpoints are a deactivated organisation's last endpoints. A company that had a grant there can still query them to
+	// find the grant's successor. Only a resolver sends this field.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 }
 
@@ -44,11 +44,11 @@ type Proof struct {
 	// Stale says that the response comes from the cache, because a country was unreachable. AsOf gives its age.
 	Stale bool `json:"stale,omitzero"`
 
-	// Restarted is set if the registry was restored after this resolver had seen its log. It is the origin of that earlier log.
+	// Restarted is the origin of the registry's earlier log, if the registry was restored after this resolver had seen that log.
 	// The restore may have lost changes that this resolver never saw.
 	Restarted string `json:"restarted,omitzero"`
 
-	// ZoneStale says that the root zone has not been confirmed for over a day. Its board may have changed it since.
+	// ZoneStale says that the root zone has not been confirmed for over a day. The board may have changed the zone since.
 	ZoneStale bool `json:"zoneStale,omitzero"`
 }
 
@@ -137,7 +137,7 @@ type ResolveLine struct {
 	ID      string   `json:"id"` // as in the request; an invalid one may be cut short
 	Status  int      `json:"status"`
 	Record  *Record  `json:"record,omitzero"`  // if Status is 200
-	Problem *Problem `json:"problem,omitzero"` // otherwise
+	Problem *Problem `json:"problem,omitzero"` // if Status is not 200
 
 	// Watch lists the change feed tokens (see Changes) that Record depends on. Only a resolver sends it, and only if the request
 	// has ParamAfter.
@@ -184,7 +184,7 @@ type Registry struct {
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
 	Timeline          *Timeline        `json:"incarnation,omitzero"` // absent at cluster version 1
-	Federated         bool             `json:"federated,omitzero"`   // it accepts passports and providers from other countries
+	Federated         bool             `json:"federated,omitzero"`   // the registry accepts passports and providers from other countries
 	Policy            registry.Policy  `json:"policy"`
 	Limits            Limits           `json:"limits"`
 	Withheld          []Withholding    `json:"withheld,omitempty"` // organisations that the responding node withholds

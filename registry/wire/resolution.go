@@ -143,7 +143,7 @@ func (c ResolutionCode) Error(detail string) *ResolutionError {
 // the terms, and PathContext serves their JSON-LD context.
 const Namespace = "https://dcann.org/ns#"
 
-// ContextTerms is the JSON-LD context of the terms in Namespace. Every document with a context contains it,
+// ContextTerms is the JSON-LD context of the terms in Namespace. Every document that has a context includes ContextTerms inline,
 // so that a JSON-LD processor need not fetch it.
 const ContextTerms = `{` + terms + `}`
 

@@ -28,7 +28,7 @@ const (
 	MaxApproval   = MaxOperation + MaxStatement + 1<<10
 )
 
-// Approval is an organisation's update, together with the active status statement that refers to it. A registry applies
+// Approval is an organisation's update, together with the "active" status statement that approves the update. A registry applies
 // both atomically.
 type Approval struct {
 	Operation string `json:"operation"` // SD-JWT

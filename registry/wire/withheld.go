@@ -6,7 +6,7 @@ import "github.com/dcann/dcann/registry"
 // organisation is omitted only while it is suspended or revoked. Its record, history and bundle are still served.
 type Withholding struct {
 	ID        registry.ID `json:"id"`
-	Reference string      `json:"reference"` // identifies the court order or other order
+	Reference string      `json:"reference"` // identifies the order to withhold, such as a court order
 }
 
 // MayWithhold reports whether a Withholding applies to an organisation with this status.

@@ -52,7 +52,7 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 		a.ConsistencyProof = append(a.ConsistencyProof, h)
 	}
 
-	// The format is canonical, so re-encoding detects every parse error above.
+	// The format is canonical, so re-encoding the result and comparing it with the body detects every parse error above.
 	a.Checkpoint = checkpoint
 	if a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
 		return AddCheckpoint{}, registry.Errorf(registry.Invalid,
