@@ -107,8 +107,8 @@ func headerOf(store *state.Store) archive.Header {
 }
 
 // write creates the file described by a spec, and returns its path. For example, "3-5:truncated" is a truncated file with the
-// entries 4 and 5. A spec that starts at 0 describes a backup. Such a backup has the format of a change file, which the fixture's
-// Restore.Unpack reads.
+// entries 4 and 5. A spec that starts at 0 describes a backup. For simplicity, a test backup has the format of a change file, and
+// the fixture's Restore.Unpack reads that format.
 func (h *history) write(t *testing.T, dir, file string) string {
 	has := func(suffix string) bool { return strings.Contains(file, ":"+suffix) }
 	header := archive.ChangeFileHeader{Country: "xz", Node: "n1", Timeline: h.timeline, Term: 1}

@@ -186,7 +186,7 @@ func (h *outageHistory) voter(keys ...KeySource) *restoreFixture {
 	return f
 }
 
-// writesOf returns the log's entries, excluding seals and the writes in without.
+// writesOf returns the log's entries, excluding seals and the given writes.
 func writesOf(t *testing.T, store *state.Store, without []modelWrite) (writes []string) {
 	entries, err := store.LogEntries(0, 1000)
 	check(t, err)
@@ -237,7 +237,7 @@ func TestRestoreKeepsVerifiableWritesAfterLastCheckpoint(t *testing.T) {
 
 func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 	defer func(before int) { maxIdleTapeBytes = before }(maxIdleTapeBytes)
-	maxIdleTapeBytes = 0 // so these voters rewind to a later entry than the first voter
+	maxIdleTapeBytes = 0 // so that these voters roll back to a later entry than the first voter
 
 	noZone := func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		return nil, errors.New("the zone is down")

@@ -25,8 +25,8 @@ type Restore struct {
 	// NoChanges makes the restore of a named backup ignore the change files in the same directory.
 	NoChanges bool
 
-	// Unpack installs a backup, and returns the header of the final state. It calls prepare on the unpacked state, and leaves
-	// nothing behind if either fails.
+	// Unpack installs a backup, and returns the header of the final state. It calls the prepare callback on the unpacked state,
+	// and leaves nothing behind if the unpacking or the callback fails.
 	Unpack func(backup *backups.Reader, prepare func(*fsm.RestoreDraft, archive.Header) error) (archive.Header, error)
 
 	// Progress reports how many change files have been applied, and what fraction of the Raft entries has been replayed.
@@ -84,9 +84,9 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	return plan, nil
 }
 
-// rankStaleBackups sorts the recent stale backups among the others. Their file names lack a Raft index, so it reads their
-// headers. A backup is stale if its node could not confirm that it was up to date. Such a node may have been far behind, or it
-// may have been the last survivor, with more entries than any other node.
+// rankStaleBackups sorts the recent stale backups in among the other backups. A backup is stale if its node could not confirm
+// that it was up to date. Such a node may have been far behind, or it may have been the last survivor, with more entries than any
+// other node. A stale backup's file name has no Raft index, so rankStaleBackups reads the index from the header.
 func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
@@ -94,7 +94,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 			continue
 		}
 
-		// This backup is not essential if its node wrote change files afterwards, because they show how far the node got.
+		// This backup is not essential if its node wrote change files after it, because their names show how far the node got.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})

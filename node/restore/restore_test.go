@@ -49,7 +49,7 @@ func TestChangeFileSelection(t *testing.T) {
 func TestRestoreRejectsBrokenChainOfChangeFiles(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
-		files, cause string // files is appended to a good chain that ends at index 4
+		files, cause string // the files are added to a good chain that ends at index 4
 		advisesLoss  bool
 	}{
 		{"5-6", "have a gap", true},

@@ -69,8 +69,8 @@ func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	return backups.EmbeddedFiles(step[1:])
 }
 
-// applySteps applies the preferred (first) change file of each step. If that file fails verification, it returns the step with
-// the error. first is the backup's Raft index.
+// applySteps applies the preferred change file of each step, which is the step's first file. If that file fails verification,
+// applySteps returns the step with the error. The argument "first" is the backup's Raft index.
 func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backups.ChangeFile) (failed []backups.ChangeFile, _ error) {
 	var chosen []backups.File
 	last := first

@@ -19,9 +19,9 @@ import (
 // a flush of the state, while a long tape costs disk space and time. Tests lower the limit.
 var maxIdleTapeBytes = 64 << 20
 
-// tape lets a restore rewind and reapply entries. It consists of a snapshot of the state, and a file with the entries applied
-// since. It is on disk, because a registry can go for days without a checkpoint. Rereading the change files would be unsafe: they
-// may have been replaced since they were verified.
+// A tape lets a restore roll the state back and reapply entries. It consists of a snapshot of the state, and a file with the
+// entries applied since. The entries are kept on disk, because a registry can go for days without a checkpoint. Rereading them
+// from the change files would be unsafe: those files may have been replaced since they were verified.
 type tape struct {
 	store   *fsm.RestoreDraft
 	file    vfs.File

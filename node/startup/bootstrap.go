@@ -28,7 +28,7 @@ import (
 const PollInterval = 300 * time.Millisecond
 
 // bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
-// part in Raft at once (Ready.MayParticipate).
+// part in Raft at once (PreparedNode.MayParticipate).
 //
 // A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it.
 // A founding member whose disk was replaced has the same settings and no data, but it may have acknowledged entries
@@ -76,8 +76,8 @@ func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err erro
 	return err == nil, err
 }
 
-// awaitCluster polls the peers until this node has bootstrapped a cluster or has been admitted to one. empty is false
-// if the node has rolled-back data.
+// awaitCluster polls the peers until this node has bootstrapped a cluster or has been admitted to one. The argument "empty" is
+// false if the node has rolled-back data.
 func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 	var quiet quietTimer
 	for {
@@ -272,11 +272,11 @@ func (b *startup) lostMajority(replies []PollResult) (names []string) {
 	return names
 }
 
-// bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty. Unlike
+// bootstrap writes the first log entry, a configuration with the given servers as voters, if both log and state are empty. Unlike
 // raft.BootstrapCluster, it can be repeated after a crash between its steps.
 //
-// A node that bootstraps alone then jumps to a random, high term. Suppose other nodes join it, and it loses its data while they
-// are down: it would bootstrap a second cluster. Raft assumes that entries with the same index and term are equal, so the two
+// A node that bootstraps alone then jumps to a random, high term, in case it bootstraps twice. That happens if other nodes join
+// it, and it loses its data while they are down. Raft assumes that entries with the same index and term are equal, so the two
 // clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.Applied()

@@ -27,7 +27,7 @@ func (d *Data) alignLogWithSnapshot() error {
 	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledIndexAndTerm()
 	index, term := d.State.Applied()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
-		return nil // not from a snapshot or backup, or entries were applied since
+		return nil // the state is not from a snapshot or backup, or has applied entries since
 	}
 	return d.Log.AlignWithSnapshot(index, term)
 }

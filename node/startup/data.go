@@ -33,8 +33,8 @@ type Data struct {
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 
-// OpenData opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. fail is
-// called with the cause if the log becomes unwritable.
+// OpenData opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The callback
+// is called with the cause if the log becomes unwritable.
 func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*Data, error) {
 	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
 	if err != nil {

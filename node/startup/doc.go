@@ -1,6 +1,6 @@
 // Package startup gets a node ready for Raft. It opens the node's data and connects the node to its peers. A node without data
 // founds (bootstraps) a new cluster, or is admitted to an existing one. A node with data checks that its Raft log, its state and
-// its identity are consistent. The result is a Ready, from which package cluster starts Raft.
+// its identity are consistent. The result is a PreparedNode, from which package cluster starts Raft.
 //
 //	data.go, identity.go, consistency.go  the data on disk, its owner, and checks of Raft log against state
 //	highwater.go                          detects data that were rolled back to an older copy

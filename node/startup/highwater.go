@@ -43,8 +43,8 @@ type HighWaterMarks struct {
 // highWaterFile is the file beside the Raft log that stores the high-water marks.
 const highWaterFile = "reach"
 
-// readHighWaterMarks loads the high-water marks from dir. An unreadable file is treated as empty, because the marks are used only
-// to check other nodes.
+// readHighWaterMarks loads the high-water marks from dir. An unreadable file is treated as empty. That does not endanger this
+// node's own data, because the marks are used only to check other nodes.
 func readHighWaterMarks(dir string) *HighWaterMarks {
 	r := &HighWaterMarks{path: filepath.Join(dir, highWaterFile), marks: make(map[string]HighWaterMark)}
 	data, err := os.ReadFile(r.path)
@@ -80,7 +80,7 @@ func (r *HighWaterMarks) Get(name string) HighWaterMark {
 	return r.marks[name]
 }
 
-// All drops the high-water marks of nodes that are not in members, and returns a copy of the rest.
+// All forgets the high-water marks of nodes that are not among the given members, and returns a copy of the rest.
 func (r *HighWaterMarks) All(members raft.Configuration) map[string]HighWaterMark {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -119,7 +119,7 @@ func (d *Data) OwnHighWaterMark() HighWaterMark {
 func (d *Data) CoversHighWaterMark(known HighWaterMark) bool {
 	switch index, _ := d.State.Applied(); {
 	case d.own.Generation != known.Generation:
-		return d.own.Generation > known.Generation // data of a newer generation are fine; older ones were rolled back
+		return d.own.Generation > known.Generation // only data of an older generation were rolled back
 	case known.Index <= index:
 		return true
 	}

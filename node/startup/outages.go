@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// outageTTL is how long a failed call is remembered. While a node needs a peer, it calls that peer at shorter intervals.
+// outageTTL is how long a failed call is remembered. A node that needs a peer calls it more often than this, so a lasting outage
+// is not forgotten.
 const outageTTL = 15 * time.Second
 
 // outages tracks the peers that do not respond to calls. It is safe for concurrent use. The zero value is ready to use.

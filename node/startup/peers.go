@@ -47,7 +47,7 @@ func (o *Peers) SetHandlers(members func() raft.Configuration, answer peerrpc.Ha
 }
 
 // IsKnown reports whether the named node is in this node's settings, its Raft configuration or its learned peers. A known node
-// may have been removed from the cluster: see Trusts.
+// may have been removed from the cluster: see IsPresumedMember.
 func (o *Peers) IsKnown(name string) bool {
 	if o.isConfigured(name) || IsMember(o.members(), name) {
 		return true
@@ -82,7 +82,7 @@ func (o *Peers) connect() (err error) {
 
 func (o *Peers) members() raft.Configuration { return o.phase.Load().members() }
 
-// Call calls a method on the named node and decodes the result into reply, which may be nil.
+// Call calls a method on the named node, and decodes the result into the last argument, which may be nil.
 func (o *Peers) Call(ctx context.Context, name, method string, request, reply any) error {
 	if o.Links == nil {
 		return peerrpc.Unavailablef("node %s cannot be asked: this node is alone", name)
@@ -101,9 +101,9 @@ func (o *Peers) Call(ctx context.Context, name, method string, request, reply an
 	return err
 }
 
-// OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if that
-// call got a response, or is older than outageTTL. Outage makes the cause available to the operator, so code that uses Call may
-// ignore Call's error.
+// OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil
+// if that call got a response, or is older than outageTTL. The operator learns the cause of an outage through this method, so
+// callers of Call may ignore its error.
 func (o *Peers) OutageDuration(name string) (time.Duration, error) { return o.outages.of(name) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then

@@ -35,7 +35,7 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, b.others.Close()) }()
 
 	var withData []string    // the nodes that answered and have data
-	var liveVoters []string  // the voters in withData, plus this node
+	var liveVoters []string  // the voters among withData, plus this node
 	var signsOfLife []string // signs that the cluster is running without this node
 	voters := VoterNames(conf)
 	for _, view := range b.others.PollViews(ctx, peers, b.sendHello) {

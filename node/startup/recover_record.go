@@ -45,9 +45,9 @@ func (d *Data) RecoveryRecord() (*RecoveryRecord, error) {
 	return readRecord[RecoveryRecord](d, keyRecovered, "what this node keeps of having been recovered")
 }
 
-// recordRecovery stores the RecoveryRecord of a new recovery. index and term identify the entry that makes this node
-// the only member. The former members are the nodes in known, the members of all stored configurations, and the former
-// members of an earlier recovery.
+// recordRecovery stores the RecoveryRecord of a new recovery. index and term identify the entry that makes this node the only
+// member. The former members are the given peers, the members of all stored configurations, and the former members of an earlier
+// recovery.
 func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil {
@@ -85,7 +85,7 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	return d.saveRecoveryRecord(r)
 }
 
-// storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if received is nil.
+// storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if the argument is nil.
 //
 // If this node already has a record, that record is from an earlier admission that did not complete. It may list former members
 // that have rejoined since, and this node would wrongly ignore them. So the received record replaces it, unless the stored record
@@ -135,8 +135,8 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer
 	return d.Log.StoreLog(entry)
 }
 
-// distantTerm returns a random term far above last. Dropped members that are still running cannot reach that term, however many
-// elections they hold.
+// distantTerm returns a random term far above the given one. Dropped members that are still running cannot reach that term,
+// however many elections they hold.
 func distantTerm(last uint64) uint64 {
 	var b [4]byte
 	_, _ = rand.Read(b[:])    // never fails
@@ -145,8 +145,8 @@ func distantTerm(last uint64) uint64 {
 }
 
 // DivergencePoint returns where the current history may begin to differ from what clients saw before a restore or a recovery. The
-// point is given both as a position in the registry's log and as a Raft index. diverged is false if there has been no restore or
-// recovery since the current timeline began.
+// point is given both as a position in the registry's log and as a Raft index. The third result is false if there has been no
+// restore or recovery since the current timeline began.
 func (d *Data) DivergencePoint() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Current().StartIndex
 	position = d.State.NextPosition()

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Restore installs the backup archive from r as the state under dir, with members as the voters, and creates an empty
+// Restore installs the backup archive from r as the state under dir, with the given members as the voters, and creates an empty
 // Raft log. It implements cluster.Restore, which validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
@@ -134,7 +134,8 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
-// createRestoredLog creates an empty Raft log that records the restore. shared is fsm.RestoreDraft.SharedPrefix.
+// createRestoredLog creates an empty Raft log that records the restore. The last argument comes from
+// fsm.RestoreDraft.SharedPrefix.
 func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err

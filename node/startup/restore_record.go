@@ -35,7 +35,7 @@ type restoreRecord struct {
 	Edited uint64 `cbor:"6,keyasint,omitempty"`
 }
 
-// sameBackup reports whether other, which may be nil, was restored to the same state as r.
+// sameBackup reports whether the other record, which may be nil, describes the same restored state as r.
 func (r *restoreRecord) sameBackup(other *restoreRecord) bool {
 	return other != nil && other.Index == r.Index && other.Hash == r.Hash
 }

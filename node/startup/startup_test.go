@@ -50,8 +50,8 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 		d := &Data{Log: openLog(t)}
 		starting := newStartup(t.Context(), Config{}, d, 0)
 
-		// The node is admitted twice, in the terms 5 and 6. The record with the higher term is the newer one; at equal
-		// terms, the one learned last wins.
+		// The node is admitted twice, in the terms 5 and 6. The record with the higher recovery term is the newer one. At equal
+		// terms, the record that was received last wins.
 		for i, learned := range []*RecoveryRecord{tt.before, tt.learned} {
 			if err := starting.storeAdmission(AdmitReply{Term: uint64(i + 5), Recovered: learned}); err != nil {
 				t.Fatal(err)

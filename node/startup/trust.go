@@ -19,7 +19,7 @@ func (o *Peers) IsPresumedMember(name string) bool {
 		return o.IsKnown(name) // this node has no data yet
 	}
 
-	// Also trust a member whose removal is not committed, because the removal can be rolled back.
+	// A member whose removal is not committed yet still counts, because the removal can be rolled back.
 	if IsMember(o.data.Members(), name) {
 		return true
 	}

@@ -89,7 +89,7 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 	}
 
 	next, err := last.Check(acc, env)
-	if err == nil && in.proposing { // only the strand's provider gets here, so these errors reveal no private strand
+	if err == nil && in.proposing { // only the strand's provider reaches this point, so these errors reveal no private strand
 		err = checkAcceptanceLimits(in, acc, provider, passport, strand)
 	}
 
@@ -97,7 +97,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 	return outcome{apply: apply}, err
 }
 
-// applyAcceptance stores a valid statement and updates the passport's row. next is the strand's new acceptance state.
+// applyAcceptance stores a valid statement and updates the passport's row. The argument "next" is the strand's new acceptance
+// state.
 func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow,
 	next registry.AcceptanceState) (Result, error) {
 	const firstEntry = 0 // the command writes only one log entry
@@ -113,8 +114,8 @@ func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, st
 	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
 }
 
-// storeAcceptance stores a statement, appends its log entry, and updates strand in memory. nth is the number of log entries that
-// the current command has already written; it gives each entry a different salt.
+// storeAcceptance stores a statement, appends its log entry, and updates the given strand row in memory. nth is the number of log
+// entries that the current command has already written; it gives each entry a different salt.
 func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
 	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()

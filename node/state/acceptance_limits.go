@@ -9,8 +9,8 @@ import (
 )
 
 // This file keeps a provider from filling the log with statements about one strand. Only the leader enforces these limits, before
-// it proposes a statement. As a result, the limits do not depend on the cluster version, and concurrent statements can exceed
-// them.
+// it proposes a statement. Because they are not part of the state machine, the limits need no cluster version, and concurrent
+// statements can exceed them.
 
 // A strand may receive at most strandStatements acceptances and withdrawals in any strandPeriod.
 const (
@@ -43,8 +43,8 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 		return nil
 	}
 
-	// Enforce the limit only if the last statement is still valid. Otherwise a thief could use up the limit with the provider's
-	// stolen key, and keep the provider from accepting the strand again.
+	// Enforce the limit only if the last statement is still valid under the provider's keys. Otherwise a thief could use up the
+	// limit with the provider's stolen key, and keep the provider from accepting the strand again.
 	ring, err := provider.keyring()
 	if err != nil {
 		return err

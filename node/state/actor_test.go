@@ -65,8 +65,8 @@ func (a *actor) openReplica(fs vfs.FS) *Store {
 }
 
 // send applies op to the store and to the model, and compares the results. Half of the time, op is checked first, as a leader
-// does. Otherwise it is applied unchecked, as if it came from a leader with a different state. An unchecked op may share its Raft
-// entry with a seal, before or after it.
+// does. Otherwise it is applied unchecked, as if it came from a leader with a different state. An unchecked op may be preceded or
+// followed by a seal in the same Raft entry.
 func (a *actor) send(p *person, op *registry.Operation) {
 	a.rt.Helper()
 	at := a.m.nextTime(a.now)

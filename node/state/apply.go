@@ -204,10 +204,10 @@ func noPolicy() error {
 // salt returns the salt for a log entry of the current command. An entry publishes only a salted hash of its signed object, so
 // that nobody can confirm a guess at the object.
 //
-// The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, the byte nth is
-// appended to the input.
+// The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, nth is appended to
+// the hash input as one byte.
 func (a *applier) salt(nth byte) [32]byte {
-	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // at full capacity, so append copies it
+	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // has no spare capacity, so append makes a copy
 	b := binary.BigEndian.AppendUint64(seed, uint64(a.command))
 	if nth > 0 {
 		b = append(b, nth)
@@ -285,9 +285,9 @@ func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.ba
 
 // commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
-// Readers cache responses. Each response is tagged with a Stamp: the version counters of the records that it was built from. So
-// the order matters: first write the rows, then increment the counters, then publish the applied index. This way, a reader that
-// has waited for an index never mistakes an outdated cached response for a current one.
+// Readers cache responses. Each response is tagged with a view.ChangeStamp: the version counters of the records that it was built
+// from. So the order matters: first write the rows, then increment the counters, then publish the applied index. This way, a
+// reader that has waited for an index never mistakes an outdated cached response for a current one.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed

@@ -40,7 +40,7 @@ type arrivalPage struct {
 	ID    registry.ID
 	Name  registry.OpID // name of the arrival statement
 	Move  int           // number of the passport's earlier moves
-	Chain merkle.Hash   // hash chain from the source registry; distinguishes two histories of one passport
+	Chain merkle.Hash   // the source registry's hash chain; distinguishes two histories of one passport
 	From  uint64        // number of items in earlier pages
 	Items []historyItem
 	Last  *lastPage
@@ -74,9 +74,9 @@ type importedStrand struct {
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// checkAllowed checks that the passport may arrive with this move. It returns three values besides the error: the record left
-// from an earlier stay in this registry (or nil), the staging progress, and the original result if this arrival is already
-// complete.
+// checkAllowed checks that the passport may arrive with this move. Besides the error, it returns three values: the record left
+// from an earlier stay in this registry (or nil), the staging progress, and, if this arrival is already complete, its original
+// result.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -209,12 +209,12 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 	return c, nil, err
 }
 
-// historyItemsOf converts the verified bundle of a closed passport into the items to stage and the last page.
+// historyItemsOf converts the verified bundle of a closed passport into two results: the items to stage, and the last page.
 func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyItem, last *lastPage, err error) {
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
-	// The bundle lists the closing proofs of earlier moves. The closing proof of the current move is built from the bundle's own
+	// The bundle lists the proofs of the earlier moves' closings. For the current move, build that proof from the bundle's own
 	// proofs.
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
@@ -254,9 +254,10 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 // strandsToImport returns the proved strands in the order of the record, each with its provider's last statement.
 //
 // A statement is left out in two cases:
-//   - It is dated in the future. Only a statement with a later date can replace it, so the provider would be stuck.
-//   - Its provider is registered here, and the statement is not valid under the provider's keys. Importing it would
-//     make this registry serve the provider's endpoints for the strand.
+//   - It is dated in the future. Only a statement with a later date can replace it, so the provider could not change it until
+//     then.
+//   - Its provider is registered here, and the statement is not valid under the provider's keys. Importing it would make this
+//     registry serve the provider's endpoints for the strand.
 func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand) (all []importedStrand, _ error) {
 	ids := map[string]bool{}
 	for _, digest := range inForce.Strands {
@@ -368,8 +369,8 @@ func (a *applier) stage(of ref, p historyItem) error {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
 
-	// If this operation already has a row from before the passport left, remove the salt from its log entry now. Once the row is
-	// overwritten, an erasure could not find that entry.
+	// If this operation already has a row from before the passport left, remove the salt from that row's log entry now. Once the
+	// row is overwritten, an erasure could not find the entry.
 	old := operationRow{Position: carriedPosition}
 	if _, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) }); err != nil {
 		return err
@@ -454,7 +455,7 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 		}
 		if acc := parsed.statements[i]; acc != nil {
 			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: 1}
-			if s.Accepted != nil { // continue the count from before the passport left
+			if s.Accepted != nil { // continue the numbering from before the passport left
 				next.Count += s.Accepted.Count
 			}
 			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {

@@ -37,7 +37,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 
 	// Just before the move is final, the provider signs an acceptance, and then submits a withdrawal.
 	old := n.xa.signAcceptance(vault, alice.id, d.Digest, true)
-	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false)) // false withdraws
+	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false)) // the argument false makes it a withdrawal
 	n.advance(2 * time.Minute)
 
 	// The holder leaves the withdrawal out of the bundle for the new country.
@@ -50,8 +50,8 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	n.xb.mustAccept(vault, alice.id, d.Digest)
 }
 
-// The proof that closes a passport in its old country includes every version of that country's policy.
-// With 220 more versions, that proof would be too large, so the move is refused at its first step.
+// The proof that closes a passport in its old country includes every version of that country's policy. The test adds 220 policy
+// versions, which would make that proof too large, so the move is refused at its first step.
 func TestMoveIsRejectedIfProofWouldBeTooLarge(t *testing.T) {
 	n := newNetwork(t)
 	for range 220 {

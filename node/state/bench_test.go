@@ -88,8 +88,8 @@ func (g *createGenerator) create() []byte {
 	return []byte(jws.FromParts([]byte(header), []byte(payload), signature).Compact() + "~" + text + "~")
 }
 
-// fill creates 50 providers and n synthetic passports, in batches of 256. It returns a sample of the identifiers, one in every
-// "step" passports.
+// fill creates 50 providers and n synthetic passports, in batches of 256. It returns a sample of the identifiers. The second
+// argument is the sampling interval.
 func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix()}
 	for i := range 50 {
@@ -120,7 +120,7 @@ func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 }
 
 // reportCPUTime reports the whole process's CPU time per operation, including Pebble's background work. Other processes do not
-// affect it.
+// affect that figure.
 func reportCPUTime(b *testing.B) func() {
 	used := func() time.Duration {
 		var u syscall.Rusage

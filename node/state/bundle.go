@@ -26,9 +26,9 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
 		"its operator can find the cause with dcann cluster status")
 
-// Bundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes
-// the public strands, and the private ones whose clear text the client has sent in q.Disclosures. step is called for
-// each entry and strand, and can abort the work by returning an error.
+// Bundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes the public
+// strands, and the private ones whose clear text the client has sent in q.Disclosures. The step callback is called for each entry
+// and strand, and can abort the work by returning an error.
 //
 // The error's kind is:
 //   - Unavailable if nothing is published, or if the record was erased after the seal;
@@ -42,7 +42,7 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 	})
 }
 
-// SubjectBundle returns the proof of the published map's entry for any subject. The error's kind is Unavailable.
+// SubjectBundle returns the proof of the published map's entry for any subject. Any error has the kind Unavailable.
 //
 // Anyone can read subjects from the log, so the bundle contains no signed objects. A provider's statement about a strand, for
 // example, would reveal which passport has the strand. There are two exceptions, both public: the policy's bundle includes its
@@ -64,8 +64,8 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 }
 
 // prover builds one bundle. It reads the current rows, which may be newer than the published seal, so it limits each history to
-// the entry count in the published map. The alternative, to keep a database snapshot from the time of the seal, would delay
-// erasure.
+// the entry count in the published map. It does not use a database snapshot from the time of the seal, because keeping one would
+// delay erasure.
 type prover struct {
 	committed
 	country registry.Country
@@ -79,8 +79,8 @@ type prover struct {
 	providers  map[registry.ID]proof.Bytes // cache of the providers' map proofs
 }
 
-// prove builds a bundle for the published checkpoint, and calls fill to add the content. If a newer checkpoint is published
-// meanwhile, it starts again.
+// prove builds a bundle for the published checkpoint, and calls the callback to add the content. If a newer checkpoint is
+// published meanwhile, it starts again.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
 		next := l.NextPublishSignal()
@@ -221,7 +221,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 	return p.strands(rec, seq, q.Disclosures)
 }
 
-// unknownEntries returns the error for a query that asks to skip more entries (from) than the history has (count).
+// unknownEntries returns the error for a query that asks to skip more entries than the history has.
 func unknownEntries(parameter string, from, count uint64) error {
 	return registry.Errorf(registry.Conflict,
 		"the parameter '%s' is %d, but the published log has only %d entries for the requested item: this node may be behind; "+
@@ -245,7 +245,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	return seq, err
 }
 
-// policies adds the history of the policy. from is the number of entries to skip.
+// policies adds the history of the policy. The argument is the number of entries to skip.
 func (p *prover) policies(from uint64) error {
 	if p.omitPolicy {
 		return nil
@@ -280,8 +280,8 @@ func (p *prover) policies(from uint64) error {
 // pageBytes is the total size of signed objects at which a page ends. It leaves room for the strands and their proofs.
 const pageBytes = proof.MaxBundle / 4
 
-// history adds one page of a record's history. from is the number of leaves to skip, and count is the record's total number of
-// published leaves.
+// history adds one page of a record's history. The argument "from" is the number of leaves to skip, and "count" is the record's
+// total number of published leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
 	w, err := p.seek(rec, from)
 	if err != nil {
@@ -299,7 +299,7 @@ func (p *prover) history(rec *record, from, count uint64) error {
 	return nil
 }
 
-// pageEnds reports whether the page is full. If it is, pageEnds sets More in the bundle.
+// pageEnds reports whether the page is full. If it is, pageEnds marks the bundle as having more pages.
 func (p *prover) pageEnds() bool {
 	h := p.bundle.Record
 	h.More = len(h.Entries) == proof.MaxEntries || len(h.Entries) > 0 && p.bytes >= pageBytes

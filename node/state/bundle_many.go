@@ -11,10 +11,10 @@ import (
 // This file builds proof bundles for many records at once. A bundle has a record's signed history, and the Merkle
 // proofs that tie the history to the published checkpoint (the signed root of the log).
 
-// ForEachBundle proves several records against the same checkpoint, and passes every bundle to the callback. The first bundle proves
-// the history of the registry's policy, skipping its first policyFrom entries. One bundle per record follows, in the order of ids
-// and without the policy. If the callback fails, Bundles returns its error. Any other error has the kind Unavailable, or Conflict
-// if policyFrom is too high.
+// ForEachBundle proves several records against the same checkpoint, and passes every bundle to the callback. The first bundle
+// proves the history of the registry's policy, skipping its first policyFrom entries. One bundle per record follows, in the order
+// of ids and without the policy. If the callback fails, ForEachBundle returns its error. Any other error has the kind
+// Unavailable, or Conflict if policyFrom is too high.
 //
 // The steps argument limits the work for one record: each history entry and each strand of a passport counts as one step. The
 // callback receives nil for a record that exceeds this limit, that needs more than one page, or for which Bundle would fail.
@@ -58,8 +58,8 @@ func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, policyFrom ui
 	return err
 }
 
-// provider returns the Merkle proof of a storage provider's record. Many passports name the same provider, so
-// Bundles caches these proofs in p.providers.
+// provider returns the Merkle proof of a storage provider's record. Many passports name the same provider, so ForEachBundle
+// caches these proofs in p.providers.
 func (p *prover) provider(id registry.ID) (proof.Bytes, error) {
 	if cached := p.providers[id]; cached != nil {
 		return cached, nil

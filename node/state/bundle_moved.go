@@ -79,8 +79,8 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	return p.contents(rec, last.Seq, sealed, q)
 }
 
-// steps adds one page of a moved passport's history steps. from is the number of steps to skip, and count is the number of the
-// last step to add.
+// steps adds one page of a moved passport's history steps. The argument "from" is the number of steps to skip, and "count" is the
+// number of the last step to add.
 func (p *prover) steps(rec *record, from, count uint64) error {
 	p.bundle.Record.From = from
 	var n uint64

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A bundle has a budget of store calls, because in a large registry each call may wait for the disk. If a count falls, lower its
-// budget.
+// Building a bundle may make only a budgeted number of store calls, because in a large registry each call may wait for the disk.
+// If a change makes fewer calls necessary, lower the budget.
 func TestCostOfBundleInStoreCalls(t *testing.T) {
 	fx := newFixture(t)
 	vault := fx.createProvider("Vault")

@@ -36,9 +36,9 @@ func (s *Store) RecordCounts() RecordCounts {
 	return counts
 }
 
-// UpdateCounts performs one step of counting records, which takes a few milliseconds. Call it again soon while more is true, and
-// otherwise periodically. It reads nothing unless an organisation has changed, or the initial count is unfinished. After an
-// error, the next call repeats the step. The store must not be read-only.
+// UpdateCounts performs one step of counting records, which takes a few milliseconds. Call it again soon while the first result
+// is true, and otherwise periodically. It reads nothing unless an organisation has changed, or the initial count is unfinished.
+// After an error, the next call repeats the step. The store must not be read-only.
 func (s *Store) UpdateCounts() (more bool, err error) {
 	s.counting.Lock()
 	defer s.counting.Unlock()

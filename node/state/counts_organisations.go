@@ -29,7 +29,7 @@ type organisationCounter struct {
 
 	// Store.counting guards the rest.
 	queue   []ref                   // organisations that are still to be read
-	status  map[ref]string          // each organisation's key in totals; nil until the list method has run
+	status  map[ref]string          // each organisation's key in c.totals; nil until c.list has run
 	totals  map[string]int64        // see RecordCounts.Organisations
 	waiting map[ref]registry.Millis // when each undecided application was made
 }

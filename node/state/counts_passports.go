@@ -22,7 +22,7 @@ const recordsPerScan = 1024
 // passportTally counts the passports whose keys sort before a cursor (the "next" field). The zero value has counted nothing.
 type passportTally struct {
 	counts   [5]int64 // indexed like statusCodes
-	next     ref      // the first record that is not counted, unless complete is set
+	next     ref      // the first record that is not counted yet; unused once the tally is complete
 	complete bool
 }
 
@@ -98,7 +98,7 @@ func loadPassportTally(r reader, applied appliedRow) (t passportTally, err error
 	return t, err
 }
 
-// passportScan collects the writes that are made during a scan, which the scan's iterator does not see.
+// passportScan collects the writes that are made during a scan, because the scan's iterator does not see them.
 type passportScan struct{ missed []recordWrite }
 
 // tallyPassports updates the passport tally for the pending writes, and adds the tally's row to the same commit.
@@ -141,7 +141,7 @@ func (s *Store) finishPassportScan(it *pebble.Iterator, limit int) error {
 	}
 
 	for _, w := range missed {
-		found.adjust(w) // a later scan sees the writes beyond the new cursor
+		found.adjust(w) // ignores writes beyond the new cursor, which a later scan will see
 	}
 	cur := *s.visible.Load()
 	for code, n := range cur.passports.counts {

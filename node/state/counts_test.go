@@ -148,7 +148,7 @@ func TestPendingApplicationsAreCounted(t *testing.T) {
 	fx.mustDeactivate(&second.person)
 	expect(0, 0)
 
-	// A new role needs a decision, and so does a new use. A new endpoint does not.
+	// A new role needs the operator's decision, and so does a new use. A new endpoint does not.
 	record := first.orgRecord()
 	update := func() { fx.mustUpdate(&first.person, firstKey, record) }
 	record.Roles = append(record.Roles, registry.RoleRecipient)

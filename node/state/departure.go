@@ -35,8 +35,8 @@ type moveRow struct {
 	Position    uint64 // log position of the arrival, at the destination
 }
 
-// awayRow exists for a passport that has rows here but does not reside here. Either the passport has left, or it is arriving and
-// its history is being stored page by page (staged). The rows are purged after Until.
+// An awayRow exists for a passport that has rows here but does not reside here. Either the passport has left, or it is arriving
+// and its history is being stored page by page (staged). The passport's rows are purged after the time in Until.
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
@@ -107,8 +107,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	return nil
 }
 
-// closeIfFinal runs the task that a transfer has scheduled: it closes the passport. It does nothing if the transfer
-// was undone, and reschedules the task if the recovery window has grown. due is the key of the task.
+// closeIfFinal runs the task that a transfer has scheduled: it closes the passport. It does nothing if the transfer was undone,
+// and reschedules the task if the recovery window has grown. The first argument is the task's key.
 func (a *applier) closeIfFinal(due []byte, of ref) error {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {
@@ -151,8 +151,8 @@ type departure struct {
 	Seq  uint64        // seq of the transfer operation
 }
 
-// loadClosed returns the closed passport that c names, and the command's result. The result is a duplicate if the passport is
-// already purged, or its purge is scheduled. c.Seq is 0 until the leader has filled it in from this result.
+// loadClosed returns the closed passport that c names, and the command's result. The result is marked as a duplicate if the
+// passport is already purged, or its purge is scheduled. c.Seq may still be 0, because the leader fills it in from this result.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -229,9 +229,9 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway runs the scheduled purge of a passport that does not reside here. due is the task's key. It removes at most "budget"
-// rows, and returns the budget used. It keeps the spaceStrand rows, which count each provider's statements about the passport,
-// because the log continues these counts if the passport returns.
+// purgeAway runs the scheduled purge of a passport that does not reside here. The first argument is the task's key. purgeAway
+// removes at most "budget" rows, and returns the budget used. It keeps the spaceStrand rows, which count each provider's
+// statements about the passport, because the log continues these counts if the passport returns.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

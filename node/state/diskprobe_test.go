@@ -37,7 +37,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
 			creatable.Store(1) // enough for the flush, but not for a compaction that it starts
 			fx.createPassport()
-			_ = s.Flush() // the compaction's error may come first
+			_ = s.Flush() // may already return the compaction's error
 			time.Sleep(time.Second)
 		}
 

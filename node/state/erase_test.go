@@ -89,7 +89,7 @@ func TestErasureLeavesOnlyTombstone(t *testing.T) {
 		t.Errorf("%d statements are stored, want 1", n)
 	}
 
-	// The erasure itself can be repeated. Everything else about the passport is gone.
+	// Resubmitting the erase operation succeeds as a duplicate. Everything else about the passport is gone.
 	switch again := fx.mustSucceed(fx.submitOp(erase)); {
 	case !again.Duplicate:
 		t.Error("second erasure: Duplicate = false, want true")

@@ -40,7 +40,7 @@ type bundledStatement struct {
 	raw     []byte
 	bundle  *proof.Bundle
 
-	// The cached result of verifying bundle, and the trust settings that it was verified with.
+	// These fields cache the result of verifying the bundle, and the trust settings that it was verified with.
 	trust  *proof.Trust
 	answer *proof.Answer
 }
@@ -95,11 +95,11 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 	return spec
 }
 
-// prove verifies that the bundle comes from country, and returns what it proves about the record id. The error's kind
+// prove verifies that the bundle comes from the given country, and returns what it proves about the record id. The error's kind
 // is Invalid, or a kind that TrustFunc returns.
 //
-// The verification is cached. The history of a passport that moves here can need several Raft entries, and the leader
-// checks the same bundle before each of them.
+// The verification is cached. The history of a passport that moves here can need several Raft entries, and the leader checks the
+// same bundle before each of them.
 func (o *bundledStatement) prove(in inputs, country registry.Country, id registry.ID) (*proof.Subject, error) {
 	trust, err := in.zone(country)
 	if err != nil {

@@ -96,7 +96,7 @@ func TestSuccessorOperatorCanTakeOverOnlyOnce(t *testing.T) {
 	alice := fx.createPassport()
 	timeline := fx.store.Timelines().Current().Number
 
-	// submitNextPolicy submits a new policy version, signed with the key "by", that sets the accreditation key to "to".
+	// submitNextPolicy submits a new policy version. The first key signs it, and the second becomes the accreditation key.
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
 		p := *fx.store.Policy()
 		p.Version++

@@ -40,7 +40,7 @@ const (
 	thirdKey
 )
 
-// noUndo is the undo argument for every operation except a recover.
+// noUndo is the undo argument for every operation except a recovery.
 const noUndo registry.OpID = ""
 
 // failer is the part of testing.T that the harness uses. rapid.T implements it too.
@@ -294,13 +294,13 @@ func (fx *fixture) mustUpdate(p *person, k int, r *registry.Record, d ...registr
 	fx.mustApply(p, fx.signOp(p, registry.Update, k, noUndo, r, d...))
 }
 
-// mustRecover undoes the operation undo and all later ones, and makes r the record of p.
+// mustRecover undoes the given operation and all later ones, and makes r the record of p.
 func (fx *fixture) mustRecover(p *person, k int, undo registry.OpID, r *registry.Record, d ...registry.Disclosure) {
 	fx.t.Helper()
 	fx.mustApply(p, fx.signOp(p, registry.Recover, k, undo, r, d...))
 }
 
-// mustAccept has the provider o accept a strand of the passport sub.
+// mustAccept has the provider o accept a strand of the given passport.
 func (fx *fixture) mustAccept(o *org, sub registry.ID, d registry.Digest) {
 	fx.t.Helper()
 	fx.mustSucceed(fx.submitAcceptance(o, sub, d, true))

@@ -15,7 +15,7 @@ import (
 //
 // A passport's operations list its strands (the parts of the holder's data) only as digests. The clear text of a strand, its
 // disclosure, is stored separately. A history includes the disclosures of public strands, and must not reveal private strands. A
-// recovery is an operation that undoes recent ones.
+// recovery is an operation that undoes recent operations.
 
 // HistoryEntry is one operation of a record's history.
 type HistoryEntry struct {
@@ -99,8 +99,8 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 	return strands, err
 }
 
-// keptStrands returns the disclosures that only earlier versions of rec refer to. They are kept for a while, in case a
-// recovery restores such a version. The result includes expired ones that have not been deleted yet.
+// keptStrands returns the disclosures that only earlier versions of rec refer to. They are kept for a while, in case a recovery
+// restores such a version. The result includes expired ones that have not been deleted yet.
 func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	prefix := rec.ref.keyIn(spaceDisclosure)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})

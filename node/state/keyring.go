@@ -19,9 +19,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil lets most signature checks be skipped. It is 0 if the provider never had a key stolen or an operation undone.
-	// Otherwise it is the time of the provider's newest operation. A statement stored after that time was already checked against
-	// the current keys, so only older statements must be rechecked against the keyring.
+	// recheckUntil lets most signature checks be skipped: only statements that were stored up to this time must be rechecked
+	// against the keyring. It is 0 if the provider never had a key stolen or an operation undone. Otherwise it is the time of the
+	// provider's newest operation, because a later statement was already checked against the current keys.
 	recheckUntil registry.Millis
 }
 
@@ -114,7 +114,7 @@ func lastStatementIsValid(r reader, here registry.Country, passport *record, str
 	}
 	a, err := registry.ParseAcceptance([]byte(row.Message.message().Compact()))
 	if err != nil {
-		// %v and not %w: the parser's error kind would blame the client.
+		// %w is not used, because the parser's error kind would blame the client.
 		return false, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err)
 	}
 	return ring.Counts(a, passport.lineage.Logged(a, here, last.Time)), nil

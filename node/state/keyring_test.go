@@ -24,7 +24,7 @@ func (fx *fixture) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
 	fx.mustUpdate(&o.person, secondKey, r)
 }
 
-// retire retires the first key of o, backdated by ago.
+// retire retires the first key of o, backdated by the given duration.
 func (fx *fixture) retire(o *org, ago time.Duration) {
 	fx.editKeys(o, func(keys []registry.Key) []registry.Key {
 		keys[0].Retired = new(fx.now.Add(-ago).Unix())
@@ -38,8 +38,9 @@ func (fx *fixture) replaceKey(o *org) {
 	fx.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
-// wantAccepted checks whether a resolver shows p's only strand as accepted. The passport p is in the registry fx, and the
-// provider o is in the registry home. If fx and home are the same, wantAccepted also checks the node's view and proof.
+// wantAccepted checks whether a resolver shows p's only strand as accepted. Each fixture argument is the registry of the argument
+// that follows it: the passport p, and the provider o. If both are in the same registry, wantAccepted also checks the node's view
+// and proof.
 func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture, o *org) {
 	n.t.Helper()
 	r := n.newResolver()
@@ -253,7 +254,7 @@ func TestQuotaAccountingOfUndoneOperations(t *testing.T) {
 		fx.raiseTo(clusterVersion)
 		p := fx.createPassport()
 
-		// The create and 9 updates use up the quota of 10 an hour. The recover then undoes all updates.
+		// The create operation and 9 updates use up the quota of 10 an hour. The recovery then undoes all updates.
 		var ops []registry.OpID
 		for range 9 {
 			ops = append(ops, fx.mustApply(p, fx.signOp(p, registry.Update, secondKey, noUndo, p.record())).Op)

@@ -11,7 +11,8 @@ import (
 // The key spaces, which are the first byte of a key. Each comment gives the rest of the key, with sizes in bytes, and
 // then the value. "ref" identifies a record (see the type ref). DESIGN.md has the full table.
 const (
-	// A strand is a part of a passport's data. In keys, it is the digest of its disclosure, the clear text that describes it.
+	// A strand is a part of a passport's data. In the keys below, "strand" is the digest of the strand's disclosure (its clear
+	// text).
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's acceptance or withdrawal of the strand
 	spaceStrand     = 'b' // ref ‖ strand: the acceptance state of a strand whose disclosure was dropped
 
@@ -103,8 +104,8 @@ func statementKey(name registry.OpID) []byte {
 // clock as recorded in each Raft entry, so that all nodes run the task at the same entry.
 const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
-	purgeErased    = 2 // remove the rows of an erased record; at time 0, so due at once
-	refoldNames    = 3 // rewrite the index of organisation names, starting at ref; at time 0, so due at once
+	purgeErased    = 2 // remove the rows of an erased record; its time is 0, so it is due at once
+	refoldNames    = 3 // rewrite the index of organisation names, starting at ref; due at once (time 0)
 	closeMoved     = 4 // freeze a passport whose transfer to another country can no longer be undone
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )

@@ -90,7 +90,8 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 }
 
 // unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. If the cluster
-// version was raised before BackfillTrees had finished, unsealed first catches up in chunks, which can take minutes.
+// version was raised before BackfillTrees had finished, the method first adds the backlog to the trees in chunks, which can take
+// minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
@@ -159,10 +160,10 @@ func (s *Store) DryRunSeal() error {
 	return err
 }
 
-// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, their rows no longer match
-// cur, and an error that reports damage is a false alarm.
+// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, the trees' rows no longer match cur,
+// and an error that reports damage is a false alarm.
 func (s *Store) treesChanged(cur *visibleState) bool {
-	s.applying.Lock() // ApplyBatch writes the rows before it makes the new trees visible
+	s.applying.Lock() // wait for ApplyBatch, which may have written rows of trees that are not visible yet
 	defer s.applying.Unlock()
 	return s.visible.Load().trees != cur.trees
 }
@@ -179,8 +180,8 @@ func (s *Store) extendTrees(t *trees.Trees, end uint64, batch *pebble.Batch) (*t
 	return &next, err
 }
 
-// commitTrees commits batch, and replaces the visible trees (from) by the extended ones (to). It does nothing if the
-// cluster version has risen meanwhile and a seal has changed the trees.
+// commitTrees commits the batch, and replaces the visible trees (the first argument) by the extended ones (the second). It does
+// nothing if the cluster version has risen meanwhile and a seal has changed the trees.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()

@@ -174,7 +174,7 @@ func TestNextSealTime(t *testing.T) {
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
 
-	// wantDue checks NextSealTime. A zero want with wantOK true means that a seal is due at once.
+	// wantDue checks NextSealTime. To expect a seal that is due at once, pass the zero time and true.
 	wantDue := func(what string, want time.Time, wantOK bool) {
 		t.Helper()
 		if at, ok := s.NextSealTime(); !at.Equal(want) || ok != wantOK {
@@ -371,7 +371,7 @@ func TestVerifyContentDetectsCorruptLogOrMap(t *testing.T) {
 				if err := fx.store.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), c.wantText) {
 					t.Errorf("row %q, byte %d: got %v, want an error that says %q", key, i, err, c.wantText)
 				}
-				flip(key, i) // repairs the row
+				flip(key, i) // flipping the bit again repairs the row
 			}
 		}
 	}
@@ -447,7 +447,7 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 
 	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
-		cancel() // this call returns all leaves, so only the map check remains
+		cancel() // the current call still returns all leaves, so only the map check can see the cancellation
 		return readLeaves(fx.store.db, uint64(from), fx.store.NextPosition())
 	})
 
@@ -534,7 +534,7 @@ func TestTimelineNumbersAreUniqueEvenIfClockIsBehind(t *testing.T) {
 	for i := range epochs {
 		fx := newFixture(t)
 		fx.now = fx.now - window + registry.Millis(i)
-		fx.index += uint64(i) // the seed is derived from the index
+		fx.index += uint64(i) // gives each restore a different seed, which is derived from the index
 		epochs[i] = fx.mustSucceed(fx.submit(TimelineProposal(0, 1), nil, nil)).Seq
 	}
 

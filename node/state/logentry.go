@@ -40,7 +40,7 @@ type LogEntry struct {
 	Subject    registry.SubjectKey
 	Seq        uint64
 	Time       registry.Millis // registry time of the Raft entry; rises with each Raft entry
-	Salt       *[32]byte       // nil for an erasure, a seal and the entries of a move, and once the subject is erased
+	Salt       *[32]byte       // nil for an erasure, a seal or a move's entry; also nil once the subject is erased
 	Commitment [32]byte        // SHA-256(salt ‖ compact JWS)
 	ID         registry.ID     // the organisation's ID; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
@@ -77,7 +77,7 @@ type objectRef struct {
 //	32     subject, or a seal's map root; only without flagOrganisation
 //	34+8   ref and seq of the signed object; only with flagOrganisation
 type logEntryRow struct {
-	entry  LogEntry   // ID and Object are empty; so is Subject if the object field is set
+	entry  LogEntry   // ID and Object are empty here, and so is Subject if the next field is set
 	object *objectRef // set for an organisation or a policy
 }
 

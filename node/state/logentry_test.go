@@ -156,7 +156,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 	o := fx.createProvider("Vault")
 	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
 
-	// Four operations, a minute apart: a create, an update, a deactivation, and a recover that undoes the last two.
+	// Four operations, a minute apart: a create, an update, a deactivation, and a recovery that undoes the last two.
 	p := fx.createPassport(one)
 	created := p.last
 	fx.now += minuteMillis
@@ -262,7 +262,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 		}
 	}
 
-	// The variable entries still holds the history page that follows sequence number 1, so entries[0] is the deactivation.
+	// The "entries" slice still holds the history page that follows sequence number 1, so entries[0] is the deactivation.
 	v, err := fx.store.RecordAtTime(p.id, entries[0].Time-1)
 	must(t, err)
 	if v.Version != update.Name {

@@ -30,8 +30,8 @@ func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 		return nil
 	}
 
-	// The name is exempt if the version that this operation builds on (its base) has the same name. The last element of the stack
-	// describes this operation.
+	// The name is exempt if the version that this operation builds on (its base) has the same name. The last element of the
+	// lineage's Stack describes this operation.
 	if valid.before != nil {
 		stack := valid.Next().Stack
 		base, err := recordAt(r, valid.before, stack[len(stack)-1].Base)
@@ -78,9 +78,9 @@ func indexForms(clusterVersion uint32, name string) []string {
 	return slices.Compact([]string{names.Fold(name), foldName(name)}) // a name keeps its old form until the refold task migrates it
 }
 
-// refold is the scheduled task that migrates the name index to names.Fold. due is the task's key. One Raft entry may do only
-// limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again if more
-// remain, and returns how much of the budget it used.
+// refold is the scheduled task that migrates the name index to names.Fold. The first argument is the task's key. One Raft entry
+// may do only limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again
+// if more remain, and returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)

@@ -68,7 +68,8 @@ func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow)
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// replace makes next the current record, and moves the previous record's operation to a row of its own. next.Op must be set.
+// replace makes the given record the current one, and moves the previous record's operation to a row of its own. next.Op must be
+// set.
 func (a *applier) replace(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	next.Rotation = op.Record.Rotation
@@ -94,8 +95,7 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 }
 
 // storeOperation writes an operation to a row of its own, and adds an index row from the operation's name (its hash) to its seq.
-// addRow requires new keys. Both keys are new, because each operation has a higher seq than the last and is stored here only
-// once.
+// It may use addRow, which requires new keys, because each operation has a higher seq than the last and is stored here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err

@@ -130,14 +130,14 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 	return p
 }
 
-// pebbleLogger is Pebble's logger. It logs nothing: packages below node do not log, and the store learns of problems from
-// Pebble's events and errors.
+// pebbleLogger is Pebble's logger. It logs nothing, because this package leaves logging to package node, and the store learns of
+// problems from Pebble's events and errors.
 type pebbleLogger struct{ fatal func(error) }
 
 func (pebbleLogger) Infof(string, ...any)  {}
 func (pebbleLogger) Errorf(string, ...any) {}
 
-// Fatalf never returns, because Pebble relies on that. It blocks the goroutine until the process ends.
+// Fatalf blocks the goroutine until the process ends, because Pebble expects it never to return.
 func (q pebbleLogger) Fatalf(format string, args ...any) {
 	q.fatal(pebbledisk.WrapFileError(fmt.Errorf(format, args...)))
 	select {}

@@ -41,7 +41,7 @@ func (s *Store) provider(id registry.ID, st *view.ChangeStamp) (*organisation, e
 		return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil
 	}
 
-	if !ok { // a malformed identifier: report an unknown provider, rather than an unreachable registry
+	if !ok { // a malformed identifier counts as an unknown provider, not as an unreachable registry
 		return &organisation{ProviderView: registry.ProviderView{Reachable: true}}, nil
 	}
 	o, err := s.organisation(ref)

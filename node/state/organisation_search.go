@@ -149,8 +149,8 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 	return v, nil
 }
 
-// selects reports whether an organisation matches all filters of q. status says whether its record is active or
-// deactivated. orgStatus is its accreditation status, which q.Status filters.
+// selects reports whether an organisation matches all filters of q. The first argument says whether its record is active or
+// deactivated. orgStatus is its accreditation status, which is compared with q.Status.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active:

@@ -41,15 +41,15 @@ func (s *Store) EncodeAndCacheBatch(b *Batch) ([]byte, error) {
 	return data, nil
 }
 
-// take removes and returns the cached batch for data, or returns nil. intact is false if the bytes have changed since they were
-// encoded, for example in faulty memory. The cached batch then differs from what the other nodes apply.
+// take removes and returns the cached batch for the given bytes, or returns nil. The second result is false if the bytes have
+// changed since they were encoded, for example in faulty memory. The cached batch then differs from what the other nodes apply.
 func (o *ownBatches) take(data []byte) (b *Batch, intact bool) {
 	own := o.remove(data)
 	return own.batch, own.batch != nil && own.sum == crc32.ChecksumIEEE(data)
 }
 
-// remove deletes and returns the cache entry for data. It matches by address and not by content, so it cannot confuse two
-// batches. A copy of data is a cache miss.
+// remove deletes and returns the cache entry for the given bytes. It matches by memory address and not by content, so it cannot
+// confuse two batches. A copy of the bytes is a cache miss.
 func (o *ownBatches) remove(data []byte) ownBatch {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -14,15 +14,15 @@ import (
 // validatePolicy validates a signed policy. For the error kinds, see SignedPolicy.Check.
 //
 // On the leader (in.proposing), a repeat of the current policy is a duplicate, and a repeat of an earlier policy is rejected with
-// Conflict. ApplyBatch treats both repeats as duplicates. It also verifies the signature again, which is cheap because policies
-// are rare.
+// Conflict. ApplyBatch treats both repeats as duplicates. ApplyBatch verifies a policy's signature again, which is cheap because
+// policies are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
 		_, storedName, err := loadPolicy(in, p.Version)
 		if err != nil {
 			return outcome{}, err
 		}
-		if storedName == p.Name { // a name is a hash, so this is the same policy
+		if storedName == p.Name { // a policy's name is its hash, so this is the same policy
 			if in.proposing {
 				err = p.CheckAgain(in.counters.Policy)
 			}

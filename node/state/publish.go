@@ -55,7 +55,7 @@ func parsePublication(command []byte) (*Publication, error) {
 	key, signed, _ := strings.Cut(string(command), "\n")
 	checkpoint, err := openCheckpoint(key, signed)
 	if err != nil {
-		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: the error must not look like a rejected command
+		return nil, fmt.Errorf("signed checkpoint: %v", err) // with %w, the error would look like a rejected command
 	}
 	return &Publication{Checkpoint: checkpoint, Key: key}, nil
 }
@@ -79,9 +79,9 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 		return Result{}, c.unreadable(err)
 	}
 
-	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the log to
-	// Pebble before the rest of its Raft entry is written. After a crash in between, the node would replay the entry
-	// with a log that is ahead of the checkpoint, and reject a command that the other nodes accepted.
+	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the log to Pebble
+	// before the rest of its Raft entry is written. After a crash in between, the node would replay the entry with a log that is
+	// ahead of the checkpoint. It would then reject a command that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
@@ -226,7 +226,7 @@ func (l Log) LatestCheckpoint() (*Publication, error) {
 }
 
 // NextPublishSignal returns a channel that is closed when the next checkpoint is published. To miss none, get the channel before
-// calling Published.
+// calling CurrentPublication.
 func (l Log) NextPublishSignal() <-chan struct{} {
 	l.s.notifier.mu.Lock()
 	defer l.s.notifier.mu.Unlock()
@@ -247,8 +247,8 @@ func (l Log) UnpublishedCheckpoint(host string) (c proof.Checkpoint, ok bool) {
 		return c, false
 	}
 
-	// The origin ends in the timeline number, unless the registry is known never to have been restored. Cluster version 1 did not
-	// record restores, so this is known only if the first timeline began with an empty log.
+	// The origin ends in the timeline number, unless it is certain that the registry was never restored. That is certain only if
+	// the first timeline began with an empty log, because cluster version 1 did not record restores.
 	suffix := present.Number
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0

@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// This file has the readers for committed rows. The third implementation of reader is writer, which also sees
-// uncommitted writes.
+// This file has the two implementations of the reader interface for committed rows. The third implementation, the writer type,
+// also sees uncommitted writes.
 
-// reader reads rows by key. view calls f with the value, which is valid only during the call. found reports
-// whether there is such a row.
+// A reader reads rows by key. Its view method calls f with the value, which is valid only during the call, and reports whether
+// there is such a row.
 type reader interface {
 	view(key []byte, f func(value []byte) error) (found bool, err error)
 }
@@ -66,7 +66,7 @@ func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err er
 
 func (p *bloomReader) close() {
 	if p.it != nil {
-		_ = p.it.Close() // view has already returned any iterator error
+		_ = p.it.Close() // p.view has already returned any iterator error
 		p.it = nil
 	}
 }

@@ -222,7 +222,7 @@ func newOperationRow(op *registry.Operation, position uint64, t registry.Millis)
 func (o *operationRow) operation() (*registry.Operation, error) {
 	op, err := registry.ParseStored(o.Message.Header, o.Message.Payload, o.Message.Signature)
 	if err != nil {
-		// %v and not %w: the parser's error kind would make this look like a rejected request.
+		// %w is not used, because the parser's error kind would make this look like a rejected request.
 		return nil, fmt.Errorf("stored operation: %v", err)
 	}
 	return op, nil

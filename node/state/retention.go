@@ -111,8 +111,8 @@ func (a *applier) keepStrands(valid validatedOp, next *record) error {
 
 // reviseKept recomputes the expiry of the disclosures that were kept for operations that are no longer undoable.
 //
-// This can also extend an expiry. If recovery R undoes update U, then R can itself be undone, and takes over the base of U. The
-// disclosures of that base are then kept until the window of R ends.
+// This can also extend an expiry. Suppose that recovery R undoes update U. R can itself be undone, and has the same base as U.
+// The disclosures of that base are then kept until the window of R ends.
 func (a *applier) reviseKept(ret *retention, next *record) error {
 	var affected []registry.Digest
 	for _, s := range ret.noLongerUndoable() {

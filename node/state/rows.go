@@ -255,7 +255,7 @@ func newModes() (cborModes, error) {
 var modes = func() cborModes {
 	m, err := newModes()
 	if err != nil {
-		panic(err) // the options above are invalid
+		panic(err) // fails only if the constant options above are invalid
 	}
 	return m
 }()

@@ -37,12 +37,12 @@ type scrubPass struct {
 
 	// position is a key: all tables before it have been compacted. After a restart, the next step recomputes it from the tables.
 	position  []byte
-	compacted float64 // the fraction of table bytes before position
+	compacted float64 // the fraction of table bytes that precede that key
 }
 
 // tableScrub holds a Store's state for the erasure scrub.
 type tableScrub struct {
-	stepping *semaphore.Weighted // held during each step; guards writes to pass
+	stepping *semaphore.Weighted // held during each step; guards writes to the scrubPass
 	pass     atomic.Pointer[scrubPass]
 	events   tableEvents
 }
@@ -155,7 +155,7 @@ func (s *Store) fenceStep(pass scrubPass) error {
 	if err := s.savePass(pass); err != nil {
 		return err
 	}
-	return s.Flush() // otherwise a crash would restart the pass with a later fence
+	return s.Flush() // without the flush, a crash would restart the pass with a later fence
 }
 
 // compactStep compacts the next table down towards the last level. If no table is left, it ends the pass.

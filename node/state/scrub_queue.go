@@ -118,7 +118,7 @@ func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 			return err
 		}
 
-		// Load the blocks into the cache, so that ApplyBatch does not wait for the disk.
+		// Load the blocks into the cache first, so that rewriteChunk does not read the disk while it blocks ApplyBatch.
 		for _, key := range chunk {
 			if _, err := (committed{s.db}).view(key, func([]byte) error { return nil }); err != nil {
 				return err
@@ -133,7 +133,7 @@ func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 
 // rewriteChunk rewrites a few keys in one batch. It blocks ApplyBatch meanwhile.
 func (s *Store) rewriteChunk(keys [][]byte) error {
-	s.applying.Lock() // otherwise this could overwrite a newer value that ApplyBatch wrote
+	s.applying.Lock() // without the lock, the rewrite could overwrite a newer value from ApplyBatch
 	defer s.applying.Unlock()
 	batch := s.db.NewBatch()
 	defer batch.Close()

@@ -25,7 +25,7 @@ type receivedObject struct {
 	parseErr error
 
 	message jws.Message // zero if formErr is set
-	formErr error       // set unless the bytes are a JWS whose payload lists all attached disclosures
+	formErr error       // nil only if the bytes are a JWS whose payload lists all attached disclosures
 
 	key       jws.Multikey // the key against which the signature was checked
 	signature error        // the verification error; nil if the signature is valid
@@ -65,7 +65,7 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	s.receiveAll(unchecked)
 
 	// An entry that was damaged after this node encoded it can stop all other nodes. In that case this node applies its cached,
-	// undamaged batch, so that one node survives for a recovery.
+	// undamaged batch, so that the operator can recover the cluster from this node.
 	for i, own := range changed {
 		if own != nil && s.isFatalToApply(batches[i]) {
 			batches[i] = own
@@ -139,8 +139,8 @@ func parseEnvelope(raw []byte) (jws.Message, error) {
 	return message, nil
 }
 
-// signingKey returns the key that the header's kid names: either kid itself, or a key of the record that c pins. It returns "" if
-// there is no such key.
+// signingKey returns the key that the header's kid names. The kid is either the key itself, or the ID of a key in the record that
+// c pins. The result is "" if there is no such key.
 func signingKey(r reader, c *Command, message jws.Message) (jws.Multikey, error) {
 	kid := message.Header().Kid
 	did, keyID, listed := strings.Cut(kid, "#")

@@ -67,7 +67,7 @@ func asSigned[T registry.Signed](parse func([]byte) (T, error)) func([]byte) (re
 	}
 }
 
-// inputs is everything that validation depends on. On the leader, reader reads the committed rows. In ApplyBatch it
+// inputs is everything that validation depends on. On the leader, its reader sees only committed rows. In ApplyBatch, the reader
 // also sees the uncommitted writes.
 type inputs struct {
 	reader
@@ -79,9 +79,9 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in Store.Check, and false in ApplyBatch. Some checks run only when it is true, such as those for names
-	// and the signature check against the issuer's key. ApplyBatch checks signatures separately (signatures.go). The leader pins
-	// the issuer's record, so the command is rejected if that record changes before the command is applied.
+	// proposing is true in Store.Check, and false in ApplyBatch. Some checks run only when it is true, such as those of names and
+	// of the signature. ApplyBatch checks signatures separately (signatures.go). The leader pins the issuer's record, so the
+	// command is rejected if that record changes before the command is applied.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing
 	timelineNumber uint64    // the current Timeline.Number; set only when proposing

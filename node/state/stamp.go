@@ -8,7 +8,8 @@ import (
 )
 
 // This file lets callers cache responses. Each record hashes to a version counter, which a commit increments when the record
-// changes. A Stamp lists the counters that a response depends on, and Store.IsCurrent compares them.
+// changes. A view.ChangeStamp lists the counters that a response depends on, and Store.IsCurrent checks whether they have
+// changed.
 
 // versionSlots is the number of version counters. They take 2 MiB, however many records there are. If two records share a slot, a
 // change to one also invalidates the other's cached responses, which only costs a read.

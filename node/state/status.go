@@ -26,7 +26,7 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	}
 	env := registry.StatusEnv{Now: in.now, Clock: in.clock, Policy: in.policy}
 	var acc registry.Accreditation
-	var storeErr error // set by env.Named, so that a failure of the store is not reported as a rejection
+	var storeErr error // set by the env.Named callback, so that a store failure is not reported as a rejection
 	if org != nil && org.lineage.Kind == registry.Organisation {
 		acc = org.OrgStatus.accreditation()
 		env.Lineage = org.lineage
@@ -56,8 +56,8 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }
 
-// checkRestrictedStatus rejects an irreversible decision that a restricted key has signed. Only the leader enforces this rule. It
-// is not part of applying an entry, where all releases must reach the same result.
+// checkRestrictedStatus rejects an irreversible decision that a restricted key has signed. Only the leader enforces this rule.
+// ApplyBatch does not, because all releases must reach the same result when they apply an entry.
 func checkRestrictedStatus(policy *registry.Policy, st *registry.StatusStatement, present registry.Accreditation) error {
 	switch {
 	case !policy.Restricts(st.Signer):

@@ -38,8 +38,8 @@ func (l Timelines) Current() Timeline {
 }
 
 // SharedPrefix returns the history that the timeline with this number shares with the current timeline: the log entries before
-// position, and the Raft entries up to index. For the current timeline, both are math.MaxUint64. Number 0 also means the current
-// timeline. known is false if there is no timeline with this number.
+// the returned position, and the Raft entries up to the returned index. For the current timeline, both are math.MaxUint64. Number
+// 0 also means the current timeline. The last result is false if there is no timeline with this number.
 func (l Timelines) SharedPrefix(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
@@ -105,8 +105,8 @@ func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	}
 
 	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. Two restores of that
-	// backup would then get the same number. The number is part of the log's origin, so they would sign different logs under one
-	// origin. A random offset prevents that.
+	// backup would then get the same number, and so the same log origin, under which they would sign different logs. A random
+	// offset prevents that.
 	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.timelines) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}

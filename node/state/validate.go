@@ -35,7 +35,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 
 	env := in.env(nil) // InForce is set below if the record exists
 	var lineage *registry.Lineage
-	var storeErr error // set by env.Held, which cannot return an error
+	var storeErr error // set by the env.Held callback, which cannot return an error
 	if rec != nil {
 		lineage = rec.lineage
 		env.InForce, err = rec.inForce()

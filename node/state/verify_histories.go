@@ -30,8 +30,8 @@ const (
 var errUnchecked = errors.New("the record cannot be checked")
 
 // VerifyHistories verifies the signed histories of all records with an ID greater than the argument "after", which may be empty.
-// It calls proceed after each record, without holding a snapshot. If proceed returns false, VerifyHistories stops, and the
-// result's Next says where to continue.
+// It calls the callback after each record, without holding a snapshot. If the callback returns false, VerifyHistories stops, and
+// the result's Next says where to continue.
 //
 // The error's kind is Invalid if "after" is malformed, and Unavailable once ctx is done. No error message contains a record's ID.
 func (l Log) VerifyHistories(ctx context.Context, after registry.ID, proceed func() bool) (wire.HistoryCheck, error) {
@@ -154,8 +154,8 @@ func (c *historyChecker) policyKey() merkle.Key {
 	return merkle.PolicyKey(string(c.log.s.Policy().Country))
 }
 
-// hasSignedChanges reports whether the record has any signed object besides its create operation. A create alone needs no check,
-// because a bad one harms no existing record.
+// hasSignedChanges reports whether the record has any signed object besides its create operation. A create operation alone needs
+// no check, because a badly signed one harms no existing record.
 func (rec *record) hasSignedChanges() bool {
 	switch {
 	case rec.Op == nil: // erased, or purged after a move

@@ -33,7 +33,7 @@ func (s *Store) Record(id registry.ID) (*view.Record, error) {
 	return s.view(rec, stamp)
 }
 
-// stamp returns a Stamp for a record and the policy. Call it before reading the record.
+// stamp returns a ChangeStamp for a record and the policy. Call it before reading the record.
 func (s *Store) stamp(r ref) view.ChangeStamp {
 	var st view.ChangeStamp
 	st.Include(s.versions.read(policySlot))
@@ -82,7 +82,7 @@ func (s *Store) view(rec *record, stamp view.ChangeStamp) (*view.Record, error) 
 	return v, nil
 }
 
-// addOrganisation fills in the fields that only an organisation has. row contains the version to show.
+// addOrganisation fills in the fields that only an organisation has. The operation row contains the version to show.
 func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) error {
 	op, err := row.operation()
 	if err != nil {
@@ -94,8 +94,8 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 	}
 
 	// Only an active organisation has accredited uses, and they are a subset of the uses that its current version declares. So
-	// skip the reads below if row is the current version and declares no uses. If row is an older version, the current uses are
-	// not known yet.
+	// skip the reads below if the version to show is the current one and declares no uses. An older version says nothing about
+	// the current uses.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
@@ -262,8 +262,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.ChangeSt
 }
 
 // carrierOf returns the operation that contains the record's content as of the given operation. That is usually the given
-// operation itself. For a deactivation, which contains no record, it is the previous operation. That one always contains a
-// record, because only an active record can be deactivated.
+// operation itself. For a deactivation, which contains no record, it is the previous operation. The previous operation always
+// contains a record, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil

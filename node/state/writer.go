@@ -104,9 +104,9 @@ func (w *writer) set(key, value []byte) error {
 	return nil
 }
 
-// add is like set, but does not read the old value, which makes creating a record 10% cheaper. Use it only for a key that cannot
-// exist yet, and explain why in a comment at the call site. If add overwrites a row, the old row's hash is never subtracted, and
-// the content hash is permanently wrong.
+// add is like w.set, but does not read the old value, which makes creating a record 10% cheaper. Use it only for a key that
+// cannot exist yet, and explain why in a comment at the call site. If it overwrites a row, the old row's hash is never
+// subtracted, and the content hash is permanently wrong.
 func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]
 	if o == nil {
@@ -160,7 +160,7 @@ func (w *writer) updateHashes(key, before, now []byte) {
 	w.chain = chained(w.chain, wroteRow, h)
 }
 
-// setRow encodes a row as CBOR and calls set. addRow does the same with add.
+// setRow encodes a row as CBOR and calls w.set. addRow does the same with w.add.
 func (w *writer) setRow(key []byte, row any) error {
 	value, err := encodeRow(row)
 	if err != nil {
