@@ -129,7 +129,7 @@ func (n *node) eraseForEver() error {
 			if err := n.ScrubErasedData(context.Background()); err != nil {
 				return err
 			}
-			_ = n.data.SetScrubbedIndex(0) // forces the next Scrub to do real work, which the kill may interrupt
+			_ = n.data.SetScrubbedIndex(0) // forces the next scrub to do real work, which the kill may interrupt
 		}
 	}
 }
