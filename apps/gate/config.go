@@ -124,7 +124,7 @@ type Settings struct {
 	// ScrubEvery is how often the integrity check reads and verifies all files. The check paces itself by their number and size.
 	ScrubEvery time.Duration `flag:"scrub-files-every" default:"7d" min:"24h" help:"how often the integrity check reads all files: at least 24h"`
 
-	// ReadOnly is set while the provider copies the store with Migrate. The gate then accepts only writes that are recorded in
+	// ReadOnly is set while the provider copies the store with MigrateFromBackup. The gate then accepts only writes that are recorded in
 	// the revocation journal, so that they can be replayed on the copy. Holders can read and revoke. A company's read is rejected
 	// if it needs a new receipt.
 	ReadOnly bool `help:"reject writes during a migration to another store; holders can still read and revoke"`

@@ -114,5 +114,5 @@ func (ring *Keyring) ReadPrivateKey(path string) (jws.PrivateKey, error) {
 // Servers call it.
 func (ring *Keyring) UseServerAgentTimeout() { ring.unattended = true }
 
-// AgentKeys returns the ssh-agent keys that ReadKey has read since UseServerAgentTimeout was called.
+// AgentKeys returns the ssh-agent keys that ReadPrivateKey has read since UseServerAgentTimeout was called.
 func (ring *Keyring) AgentKeys() []jws.PrivateKey { return ring.agentKeys }

@@ -146,7 +146,7 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 // history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn returns a timeline number for each country that the passport has left: the one in effect when that country last closed
+// ClosedIn maps each country from which the passport has completed a move to that country's timeline number when it last closed
 // the passport. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	numbers := map[registry.Country]uint64{}

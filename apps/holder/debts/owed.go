@@ -10,8 +10,8 @@ import (
 
 const day = 24 * 3600 // seconds
 
-// AmountOwed returns the amount that a grant has earned. The result has the same number of decimal places as the promised amount,
-// with a minimum of two.
+// AmountOwed returns the amount that a grant has earned. The result is rounded to the decimal places of the promised amount,
+// ignoring trailing zeros, and has at least two.
 func AmountOwed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	end, accesses := used(g, receipts, now)
 	amount, _ := new(big.Rat).SetString(g.Consideration.Amount) // grant.Parse has checked it

@@ -62,7 +62,7 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 }
 
 // LaunchWithLog is like Launch, but appends the output to the file at path, so that all runs of a restarted server share one
-// file. Log and Report do not show that output.
+// file. Log and Describe do not show that output.
 func LaunchWithLog(cmd *exec.Cmd, path string) (*Process, error) {
 	log, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {

@@ -68,7 +68,7 @@ func (d *Deleter) DeleteBlob(ctx context.Context, name string) error {
 	return d.ifAllowed(ctx, func() error { return d.blobs.Delete(ctx, name) })
 }
 
-// DeleteOrphan deletes a blob or an upstream folder that Orphans has found.
+// DeleteOrphan deletes a blob or an upstream folder that OrphanFinder has found.
 func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 	return d.ifAllowed(ctx, func() error {
 		if d.UsesUpstream() {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Flag annotations, for Annotate. IsPath means that the value is a path, IsSocket that it may be unix:PATH, and IsKey that it is
+// Flag annotations, for AnnotateFlags. IsPath means that the value is a path, IsSocket that it may be unix:PATH, and IsKey that it is
 // [ID=]PATH.
 const (
 	IsPath   = "dcann_path"
