@@ -64,7 +64,7 @@ func newFixture(t testing.TB) *fixture {
 
 // foundingProposal returns a zone's initial proposal, with a board but no countries.
 func (fx *fixture) foundingProposal() *board.Proposal {
-	p := board.Propose(nil, fx.now)
+	p := board.NewProposal(nil, fx.now)
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: 2, Online: fx.publicKey("online")}
 	for _, name := range []string{"anna", "ben", "cleo"} {
 		p.Board.Members[name] = fx.publicKey(name)
@@ -145,7 +145,7 @@ func (fx *fixture) published() *federation.Zone {
 	return z
 }
 
-func (fx *fixture) propose() *board.Proposal { return board.Propose(fx.published(), fx.now) }
+func (fx *fixture) propose() *board.Proposal { return board.NewProposal(fx.published(), fx.now) }
 
 // publish signs a proposal with each member's key, round-tripping it through JSON before each signature, and publishes it.
 func (fx *fixture) publish(p *board.Proposal, members ...string) error {

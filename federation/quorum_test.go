@@ -87,7 +87,7 @@ func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 	}
 
 	for name, c := range cases {
-		p := board.Propose(base, fx.now)
+		p := board.NewProposal(base, fx.now)
 		c.change(p)
 		fx.must(p.Check(base, fx.now))
 		got := p.Warnings(base)

@@ -188,7 +188,7 @@ func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) 
 		o.ServiceKeys = p.Service
 	}
 
-	profiles := s.cluster.Profiles(ctx, o)
+	profiles := s.cluster.FetchNodeProfiles(ctx, o)
 	addProfiles(&o, profiles)
 	addBackups(&o, profiles, time.Now())
 	o.Survival = n.faultTolerance(ctx, s, o) // needs the certificates that addProfiles has added to o

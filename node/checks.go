@@ -61,15 +61,15 @@ func (n *Node) memberChecks(s *session) readiness.List {
 	validity := n.validityWarnings()
 
 	return readiness.List{
-		readiness.Warn.CheckFromMessages("split", s.cluster.SplitBrainWarning()).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("certificate", validity["public"], validity["node"]).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("certificate-files", n.public.Certificate().ReloadWarning()),
-		readiness.Warn.CheckFromMessages("ca", n.ca.Warnings("ca")...),
-		readiness.Warn.CheckFromMessages("peer-port", peerPort...),
-		readiness.Warn.CheckWithProblemIf("founding-marker", n.markerMissing.Load(), markerWarning),
-		readiness.Warn.CheckWithProblemIf("old-data", n.keepsOldData(), oldDataWarning),
-		readiness.Warn.Check("publishing", s.cluster.PublicationWarning()).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("erasure", s.cluster.ErasureScrubWarning()),
+		readiness.Warn.NewCheckFromMessages("split", s.cluster.SplitBrainWarning()).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("certificate", validity["public"], validity["node"]).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("certificate-files", n.public.Certificate().ReloadWarning()),
+		readiness.Warn.NewCheckFromMessages("ca", n.ca.Warnings("ca")...),
+		readiness.Warn.NewCheckFromMessages("peer-port", peerPort...),
+		readiness.Warn.NewConditionalCheck("founding-marker", n.markerMissing.Load(), markerWarning),
+		readiness.Warn.NewConditionalCheck("old-data", n.keepsOldData(), oldDataWarning),
+		readiness.Warn.Check("publishing", s.cluster.PublicationWarning()).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("erasure", s.cluster.ErasureScrubWarning()),
 	}
 }
 
@@ -91,10 +91,10 @@ func (n *Node) registryChecks(s *session) readiness.List {
 	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil // a root zone that could not be fetched might list witnesses
 
 	return append(zone,
-		readiness.Warn.Check("objection", objections...).WithOwnAlert(),
-		readiness.Warn.Check("self-check", refused).WithOwnAlert(),
-		readiness.Warn.CheckWithProblemIf(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
+		readiness.Warn.Check("objection", objections...).WithoutWarningMetric(),
+		readiness.Warn.Check("self-check", refused).WithoutWarningMetric(),
+		readiness.Warn.NewConditionalCheck(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithoutWarningMetric())
 }
 
 // liveChecks returns the checks that "dcann cluster status" omits from its warnings, because that command prints dedicated lines
@@ -111,11 +111,11 @@ func (n *Node) liveChecks(s *session) readiness.List {
 	}
 
 	return readiness.List{
-		readiness.Warn.CheckFromMessages("registry-time", timeAhead).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("checkpoint-age", late).WithOwnAlert(),
-		readiness.Warn.Check("health", s.cluster.FaultWarnings()...).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("peers", s.cluster.UnreachablePeersWarning()).WithOwnAlert(),
-		readiness.Warn.CheckFromMessages("cluster-version", clusterVersionWarning(s)).WithOwnAlert(),
+		readiness.Warn.NewCheckFromMessages("registry-time", timeAhead).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("checkpoint-age", late).WithoutWarningMetric(),
+		readiness.Warn.Check("health", s.cluster.HealthWarnings()...).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("peers", s.cluster.UnreachablePeersWarning()).WithoutWarningMetric(),
+		readiness.Warn.NewCheckFromMessages("cluster-version", clusterVersionWarning(s)).WithoutWarningMetric(),
 	}
 }
 
@@ -134,9 +134,9 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 	}
 
 	return readiness.List{
-		readiness.Warn.CheckFromMessages("settings", settings),
-		readiness.Warn.CheckFromMessages("withhold", n.withholdWarnings(s)...),
-		readiness.Note.CheckFromMessages("witness", witnesses...),
+		readiness.Warn.NewCheckFromMessages("settings", settings),
+		readiness.Warn.NewCheckFromMessages("withhold", n.withholdWarnings(s)...),
+		readiness.Note.NewCheckFromMessages("witness", witnesses...),
 	}
 }
 

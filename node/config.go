@@ -316,9 +316,9 @@ func (c Config) listener() httpservice.Config {
 // validateAddresses checks that the listen addresses have valid ports and do not conflict.
 func (c Config) validateAddresses() error {
 	return httpservice.CheckAddresses(
-		httpservice.Address{Setting: "http", Value: c.HTTP},
-		httpservice.Address{Setting: "node-listen", Value: c.NodeListen},
-		httpservice.Address{Setting: "admin", Value: c.Admin})
+		httpservice.ListenAddress{Setting: "http", Value: c.HTTP},
+		httpservice.ListenAddress{Setting: "node-listen", Value: c.NodeListen},
+		httpservice.ListenAddress{Setting: "admin", Value: c.Admin})
 }
 
 // clustered reports whether the registry may have other nodes.
@@ -376,7 +376,7 @@ func (c Config) validateMembers() error {
 			"only node-listen may be a wildcard address", c.NodeAddress)
 	}
 
-	if err := cluster.CheckNodes(c.Nodes, c.Name, c.Replica); err != nil {
+	if err := cluster.ValidateFoundingMembers(c.Nodes, c.Name, c.Replica); err != nil {
 		return invalid("this node is set up for a cluster (node-listen is %s), but its list of members is invalid: %v",
 			c.NodeListen, err)
 	}

@@ -59,7 +59,7 @@ func (n *Node) countStep(s *session) time.Duration {
 	}
 
 	began := time.Now()
-	more, err := s.store.UpdateCounts()
+	more, err := s.store.UpdateRecordCounts()
 	switch {
 	case err != nil:
 		n.log.Warn("the metrics of passports and organisations are not updated, trying again", "error", err)

@@ -49,7 +49,7 @@ func TestShutdownDelayAppliesRightAfterNodeBecomesReady(t *testing.T) {
 	defer stop()
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
-	testkit.RetryUntilOK(t, testkit.ErrorUnless("/readyz passes", func() bool {
+	testkit.RetryUntilOK(t, testkit.ConditionAsErrorFunc("/readyz passes", func() bool {
 		res, err := http.Get(n.URL() + wire.PathReady)
 		if err != nil {
 			return false

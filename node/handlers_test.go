@@ -45,4 +45,4 @@ func TestRunWaitsForHandlers(t *testing.T) {
 }
 
 // busy reports whether any request handler is running.
-func (r *running) busy() bool { return r.current.Load().handlers.Busy() }
+func (r *running) busy() bool { return r.current.Load().handlers.HasRunningHandlers() }

@@ -89,7 +89,7 @@ func (n *Node) checkMemory(s *session) {
 	needed := n.config.neededMemory(mapBytes)
 	n.log.Warn("too little memory: under load or during a backup, this node may be slow or be killed; "+
 		"raise the memory limit of its container or service, and GOMEMLIMIT if you have set it",
-		"needs_memory", units.BytesSize(float64(memory.CgroupLimitFor(needed))),
+		"needs_memory", units.BytesSize(float64(memory.RequiredCgroupLimit(needed))),
 		"needs_gomemlimit", units.BytesSize(float64(needed)),
 		"gomemlimit", units.BytesSize(float64(n.config.MemoryLimit)),
 		"cache_bytes", units.BytesSize(float64(n.config.memoryBudgets().blockCache)))

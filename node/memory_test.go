@@ -42,7 +42,7 @@ func TestMemoryBudgets(t *testing.T) {
 func TestRecommendedMemoryLimitIsSufficient(t *testing.T) {
 	for passports, wantMiB := range map[int64]int64{100_000: 384, 1_000_000: 448, 10_000_000: 768, 100_000_000: 3520} {
 		mapBytes := 7 * passports // the Merkle map's size in memory
-		gotMiB := memory.CgroupLimitFor(limitedTo(64).neededMemory(mapBytes)) >> 20
+		gotMiB := memory.RequiredCgroupLimit(limitedTo(64).neededMemory(mapBytes)) >> 20
 		if gotMiB != wantMiB {
 			t.Errorf("%d passports need %d MiB, want %d", passports, gotMiB, wantMiB)
 		}

@@ -121,7 +121,7 @@ func (n *Node) connectionMetrics(out metric.Scrape) {
 
 	expiries := map[string]time.Time{}
 	if c := n.public.Certificate(); c != nil {
-		expiries["public"] = c.Expires()
+		expiries["public"] = c.ExpiryTime()
 	}
 	if n.mesh != nil {
 		expiries["node"] = n.mesh.CertificateExpiry()

@@ -19,7 +19,7 @@ func (n *Node) markPlannedOutages(next http.Handler) http.Handler {
 	isPlanned := func() bool { return n.drain.HasBegun() || n.isStarting(started) || n.isRemoved() }
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		requestlog.SetPlannedOutageFunc(w, isPlanned)
+		requestlog.SetPlannedOutageDetector(w, isPlanned)
 		next.ServeHTTP(w, r)
 	})
 }

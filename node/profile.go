@@ -34,8 +34,8 @@ func (n *Node) profile() peerrpc.NodeProfile {
 
 	n.withSession(func(s *session) {
 		checks := append(n.memberChecks(s), n.operatorChecks(s, settingsErr)...)
-		p.Warnings = checks.OperatorMessages(readiness.Warn)
-		p.Notes = checks.OperatorMessages(readiness.Note)
+		p.Warnings = checks.DetailedMessages(readiness.Warn)
+		p.Notes = checks.DetailedMessages(readiness.Note)
 		p.Backups = &peerrpc.BackupTimes{Full: int64(n.lastBackup.UnixSeconds()), Changes: int64(n.lastChanges.UnixSeconds())}
 	})
 	return p

@@ -42,7 +42,7 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 	if store.Log().CheckRoot(seen.Size, seen.Root) != nil {
 		timelines := store.Timelines()
 		_, timelineNumber := proof.SplitOrigin(last.Origin) // 0 for the first timeline's log
-		shared, _, _ := timelines.SharedPrefix(cmp.Or(timelineNumber, timelines[0].Number))
+		shared, _, _ := timelines.SharedHistoryEnd(cmp.Or(timelineNumber, timelines[0].Number))
 		*loss.Lost = max(0, seen.Size-max(int64(shared), last.Size))
 	}
 	return loss

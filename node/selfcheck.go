@@ -158,7 +158,7 @@ const outsideRetry = 10 * time.Second
 // addLogStatus adds the registry's warnings, and the witnesses that have not cosigned, to the leader's overview.
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	checks := n.registryChecks(s)
-	o.Warnings = append(o.Warnings, checks.OperatorMessages(readiness.Warn)...)
+	o.Warnings = append(o.Warnings, checks.DetailedMessages(readiness.Warn)...)
 	o.NoWitness = readiness.FirstFindingText(checks.Findings(), wire.CheckNoWitness)
 
 	switch {

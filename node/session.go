@@ -186,7 +186,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 	return api.Config{
 		Settings: n.config.APISettings, Version: n.version, CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
-		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.IsNewTimelinePending, CheckProvable: s.cluster.CheckNotBehindBackups,
+		ExpectWrite: s.cluster.AnnouncePendingWrite, RestorePending: s.cluster.IsNewTimelinePending, CheckProvable: s.cluster.CheckNotBehindBackups,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
 			return cmp.Or(n.witnesses, inZone) // prefer the operator's witnesses file to the root zone's list
@@ -327,7 +327,7 @@ func (n *Node) publicHandler() http.Handler {
 		}
 
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
-		if retryStream := api.BodyForEventSourceReconnect(r, wire.ProblemOf(why)); retryStream != nil {
+		if retryStream := api.EventSourceRetryBody(r, wire.ProblemOf(why)); retryStream != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
 			_, _ = w.Write(retryStream)
 			return

@@ -10,6 +10,6 @@ import (
 
 // This runs TestRulesMatchModel with more random histories than a plain "go test" does.
 func TestRulesMatchModelLargeSample(t *testing.T) {
-	testkit.SetRapidChecks(t, 200)
+	testkit.SetRapidCaseCount(t, 200)
 	t.Run("RulesMatchModel", TestRulesMatchModel)
 }

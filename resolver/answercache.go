@@ -189,7 +189,7 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 
 	for country, state := range c.fetcher.countries.all() {
 		countries = append(countries, country)
-		state.transport.Breaker.Forget(string(id))
+		state.transport.Breaker.ClearRecordFailure(string(id))
 	}
 	for _, country := range countries {
 		err = errors.Join(err, c.store.forCountry(country, nil).dropAnswer(id))

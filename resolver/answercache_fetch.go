@@ -42,11 +42,11 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	case ctx.Err() != nil: // the fetch is never started, so waiting for it fails at once
 		return fetch, nil
 	case sharesFresh:
-		return c.fresh.Join(c.fetchName(country, id, reg, q), fetch), nil
+		return c.fresh.JoinOrEnqueue(c.fetchName(country, id, reg, q), fetch), nil
 	case q.Fresh || q.past() || c.options.Refresh < 0:
 		return fetch.Start(c.fetcher.runner), nil
 	}
-	return c.flights.Join(c.fetchName(country, id, reg, q), fetch), nil
+	return c.flights.JoinOrStart(c.fetchName(country, id, reg, q), fetch), nil
 }
 
 // fetchName returns the key under which calls share a fetch. Two calls get the same key if they have the same query and

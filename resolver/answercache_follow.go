@@ -56,8 +56,8 @@ func (l *lookup) ttlExtensionOf(found *answer, a *proof.Answer) *ttlExtension {
 type logChanges struct {
 	follower  *follower
 	state     *followed
-	own       follow.Verdict // for the record and its strands
-	providers follow.Verdict // for the providers in the same country
+	own       follow.ChangeStatus // for the record and its strands
+	providers follow.ChangeStatus // for the providers in the same country
 }
 
 // logChangesOf checks an answer against the leaves that its country's follower has read. stamp may be nil.
@@ -72,10 +72,10 @@ func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 		return logChanges{}
 	}
 
-	decide := func(subjects []merkle.Key) follow.Verdict {
+	decide := func(subjects []merkle.Key) follow.ChangeStatus {
 		facts := state.table.SummarizeChanges(subjects...)
 		facts.To = state.proof.Size // the table may have grown beyond that checkpoint
-		return follow.DecideIfChanged(facts, a.Proof.Size)
+		return follow.ChangeStatusSince(facts, a.Proof.Size)
 	}
 	return logChanges{w, state, decide(a.ownSubjects()), decide(a.providerSubjects())}
 }

@@ -36,7 +36,7 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 
 	// A search queries every country for one passport, and nearly all countries prove that it is absent. Search requests are
 	// rate-limited, so those proofs of absence are cached for longer.
-	limits := freshness.Limits{TTL: ttl, AbsenceTTL: absenceTTL, MaxAge: c.options.MaxAge}
+	limits := freshness.AgeLimits{TTL: ttl, AbsenceTTL: absenceTTL, MaxAge: c.options.MaxAge}
 	if search {
 		limits.AbsenceTTL = DefaultRefresh
 	}
@@ -89,16 +89,16 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 }
 
 // servesInOutage reports whether an answer with these facts may be served as stale.
-func (c *answerCache) servesInOutage(facts freshness.Facts) bool {
+func (c *answerCache) servesInOutage(facts freshness.CachedResponseFacts) bool {
 	facts.Outage = true
-	verdict, _ := freshness.Decide(facts, freshness.Limits{MaxAge: c.options.MaxAge, MaxStale: c.options.MaxStale})
+	verdict, _ := freshness.Decide(facts, freshness.AgeLimits{MaxAge: c.options.MaxAge, MaxStale: c.options.MaxStale})
 	return verdict == freshness.Stale
 }
 
 // factsOf returns the inputs of freshness.Decide for a cached answer, except RecordChanged and ProviderChanged (see changesOf).
-func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.Facts {
+func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.CachedResponseFacts {
 	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
-	return freshness.Facts{
+	return freshness.CachedResponseFacts{
 		Now:                   c.options.Now(),
 		Fetched:               a.fetched,
 		Sealed:                a.Proof.AsOf.Millis().Time(),

@@ -33,7 +33,7 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "example.com"}
 	config.RootCAs.AddCert(server.Certificate())
 	dials := new(atomic.Int64)
-	transport := outbound.New(config)
+	transport := outbound.NewTransport(config)
 	transport.Proxy = nil
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		dials.Add(1)

@@ -98,7 +98,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 	}{
 		"nothing": {func(f *fixture, _ *rogue.Registry) { f.publish() }, endpoint},
 		"a withdrawal": {func(f *fixture, _ *rogue.Registry) {
-			f.SetAcceptance(false)
+			f.SetStrandAccepted(false)
 			f.publish()
 		}, `"withheld"`},
 		"a new endpoint": {func(f *fixture, _ *rogue.Registry) {
@@ -113,7 +113,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 		"an outage":   {func(f *fixture, _ *rogue.Registry) { f.node.RejectAllRequests(registry.Unavailable) }, `"stale":true`},
 		"an old seal": {func(f *fixture, _ *rogue.Registry) { f.advance(proof.MaxAge) }, `"stale":true`},
 		"a rollback": {func(f *fixture, backup *rogue.Registry) {
-			f.ReplaceMap(backup)
+			f.CopyMapFrom(backup)
 			f.publish()
 		}, "hides a change"},
 		"a fork": {func(f *fixture, backup *rogue.Registry) {
@@ -135,7 +135,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			backup := f.Fork()
 			f.advance(time.Minute)
 			f.UpdateAlice()
-			f.SetAcceptance(true)
+			f.SetStrandAccepted(true)
 			f.publish()
 
 			// Two resolvers with separate caches: one for single lookups, and one for batches.
@@ -259,7 +259,7 @@ func TestBadLineInBatchResponseAffectsOnlyItsLookup(t *testing.T) {
 func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 	t.Parallel()
 	withdraw := func(f *fixture) {
-		f.SetAcceptance(false)
+		f.SetStrandAccepted(false)
 		f.publish()
 	}
 
@@ -325,7 +325,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 		q.Batch.prefetch.running.Wait()
 
 		// Alice's bundle is prefetched. Now the provider withdraws its acceptance of her strand.
-		f.SetAcceptance(false)
+		f.SetStrandAccepted(false)
 		f.publish()
 		f.advance(time.Second)
 		if s := rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), q)).Strands[0]; s.Withheld == "" {

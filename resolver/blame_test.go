@@ -46,7 +46,7 @@ func TestConnectionErrorIncludesCauseButNotPassword(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			atDistance(t, func(d *distant) {
 				d.Cleanup(func() { time.Sleep(time.Minute) }) // a dial outlives its request
-				direct := outbound.New(nil)
+				direct := outbound.NewTransport(nil)
 				direct.Proxy = nil
 				direct.DialContext = memnet.Dial
 				if c.proxy != nil {

@@ -156,7 +156,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 
 	last := pos.Size - 1 // this leaf shows whether pos is on the same branch of the log
 	switch {
-	case follow.DecideIfChanged(facts, pos.Size) == follow.Unknown: // a later leaf may affect every answer
+	case follow.ChangeStatusSince(facts, pos.Size) == follow.Unknown: // a later leaf may affect every answer
 		return lostTrack
 	case last >= facts.From:
 		return inTable

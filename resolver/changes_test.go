@@ -52,14 +52,14 @@ func TestChangeFeedWaitsForWatchedChanges(t *testing.T) {
 		}
 
 		for name, change := range map[string]func(){
-			"the record": d.UpdateAlice, "its strand": func() { d.SetAcceptance(false) }, "its provider": func() { d.SetVaultEndpoint("https://new.example/") },
+			"the record": d.UpdateAlice, "its strand": func() { d.SetStrandAccepted(false) }, "its provider": func() { d.SetVaultEndpoint("https://new.example/") },
 		} {
 			change()
 			v := d.publish()
 			var got wire.Changes
 			took := d.measure(func() { got, cursor = d.changes(cursor) }).took
 			if took > onePoll || len(got.Changed) != 1 || !slices.Contains(watch, got.Changed[0]) || got.Recheck != nil ||
-				got.AsOf[rogue.DefaultCountry].Millis() != v.SealAndProof().Seal.Time {
+				got.AsOf[rogue.DefaultCountry].Millis() != v.SealWithProof().Seal.Time {
 				d.Errorf("%s: got %+v after %s, want one of %q within a poll", name, got, took, watch)
 			}
 		}
@@ -156,7 +156,7 @@ func TestCursorIgnoresTrustFileCommentsAndURLs(t *testing.T) {
 func TestChangeFeedDoesNotAdvanceIfNodeOmitsLeaf(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		before, cursor := d.changes(Cursor{})
-		d.SetAcceptance(false)
+		d.SetStrandAccepted(false)
 		v := d.Seal()
 		isEntries := func(r *http.Request) bool { return strings.Contains(r.URL.Path, "/entries/") }
 		d.serve("node", routeIf(isEntries, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -83,7 +83,7 @@ func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup, again := f.Fork(), f.Fork()
-		f.SetAcceptance(false)
+		f.SetStrandAccepted(false)
 		withdrawn := f.Fork()
 		f.publish()
 		f.wantEndpoint(string(registry.Withdrawn))
@@ -91,15 +91,15 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.restart()
 
 		// The registry serves an older map, then a rewritten history, and then logs the old acceptance again.
-		f.ReplaceMap(backup)
+		f.CopyMapFrom(backup)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "hides a change")
-		again.SetAcceptance(true) // as many entries as before
-		f.ReplaceMap(again)
+		again.SetStrandAccepted(true) // as many entries as before
+		f.CopyMapFrom(again)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "rewritten")
 
-		f.ReplaceMap(withdrawn)
+		f.CopyMapFrom(withdrawn)
 		f.ReplayFirstAcceptance()
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "logged an outdated statement again")
@@ -190,7 +190,7 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	f.mustResolve(f.Vault)
 
 	// The witness has seen a different branch from the one that the node serves.
-	public.SetAcceptance(false)
+	public.SetStrandAccepted(false)
 	one.SetHandler(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
 	if e := f.wantError(f.Alice, Unverifiable, "has forked"); e.Lie == nil {

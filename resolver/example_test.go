@@ -75,7 +75,7 @@ func ExampleDir() {
 
 	// Make two conflicting histories. The evidence of the fork is their two checkpoints.
 	fork := registry.Fork()
-	registry.SetAcceptance(false)
+	registry.SetStrandAccepted(false)
 	fork.UpdateAlice()
 
 	trust, _ := resolver.Pinned(trustFile)

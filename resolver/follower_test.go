@@ -51,7 +51,7 @@ func (d *distant) fetchesAlice() bool {
 
 func (d *distant) wantProofOf(v rogue.Snapshot, stale bool) {
 	d.Helper()
-	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.SealAndProof().Seal.Time || p.Stale != stale {
+	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.SealWithProof().Seal.Time || p.Stale != stale {
 		d.Errorf("got the proof %+v, want that of size %d, stale: %t", p, v.Size, stale)
 	}
 }
@@ -80,7 +80,7 @@ func TestChangeInFollowedLogInvalidatesCachedAnswer(t *testing.T) {
 			d.Error("the stamp of an extended answer is not current")
 		}
 
-		d.SetAcceptance(false)
+		d.SetStrandAccepted(false)
 		d.skip(0)
 		if d.resolver.Current(stamp) {
 			d.Error("the stamp is current after a withdrawal")
@@ -158,7 +158,7 @@ func TestTamperedLogDoesNotExtendCacheTTL(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
 				verified := d.skip(0)
-				d.SetAcceptance(false)
+				d.SetStrandAccepted(false)
 				v := d.Seal()
 				d.serve("node", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					switch honest := httptest.NewRecorder(); {

@@ -98,7 +98,7 @@ func TestRewrittenHistoryIsRejectedWhenHistoryIsCached(t *testing.T) {
 
 	other.UpdateAlice()
 	other.UpdateAlice()
-	f.ReplaceMap(other)
+	f.CopyMapFrom(other)
 	f.publish()
 	f.wantFreshError(f.Alice, Unverifiable, "rewritten")
 }

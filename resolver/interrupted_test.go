@@ -50,13 +50,13 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	// Record the writes of a lookup that finds an update (seq 1), a withdrawn strand and a new endpoint.
 	f.advance(DefaultRefresh)
 	f.UpdateAlice()
-	f.SetAcceptance(false)
+	f.SetStrandAccepted(false)
 	f.SetVaultEndpoint("https://new.example/")
 	f.publish()
 	f.mustResolve(f.Alice)
 
 	// Prepare a view of the registry that hides these changes.
-	f.ReplaceMap(backup)
+	f.CopyMapFrom(backup)
 	f.advance(DefaultRefresh)
 	hiding := f.Seal()
 	seen := uint64(0)

@@ -48,7 +48,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 	if !here {
 		return nil
 	}
-	mark, err := repair.Parse(raw)
+	mark, err := repair.ParseMark(raw)
 	if err != nil {
 		return errorf(CacheFailed, "Query.Since: %v", err)
 	}
@@ -158,7 +158,7 @@ func (s countryStore) raiseMark(key Key, mark repair.Mark) error {
 }
 
 func parseMark(raw []byte) (repair.Mark, error) {
-	mark, err := repair.Parse(raw)
+	mark, err := repair.ParseMark(raw)
 	if errors.Is(err, repair.ErrDamaged) {
 		err = errDamaged
 	}

@@ -131,7 +131,7 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 			f.node.SetHandler(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(b.JSON())), v))
 		},
 		"hides a change": func(f *fixture, earlier *rogue.Registry) {
-			f.ReplaceMap(earlier)
+			f.CopyMapFrom(earlier)
 			f.publish()
 		},
 		"has forked": func(f *fixture, earlier *rogue.Registry) {

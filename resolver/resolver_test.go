@@ -99,7 +99,7 @@ func TestInvalidatedAnswerIsNotServedDuringOutage(t *testing.T) {
 			first := f.resolver
 			f.options.Refresh = -1
 			f.restart()
-			f.SetAcceptance(false)
+			f.SetStrandAccepted(false)
 			f.publish()
 			f.mustResolve(f.Alice)
 			f.resolver = first

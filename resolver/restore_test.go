@@ -25,7 +25,7 @@ func (f *fixture) restore(backup *rogue.Registry) {
 }
 
 // A restore loses a provider's change that the resolver has seen. The customer's strand is then withheld until that
-// change is made again. f.SetAcceptance(false) withdraws the provider's acceptance of Alice's strand.
+// change is made again. f.SetStrandAccepted(false) withdraws the provider's acceptance of Alice's strand.
 func TestStrandIsWithheldIfRestoreLosesProviderChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
@@ -40,8 +40,8 @@ func TestStrandIsWithheldIfRestoreLosesProviderChange(t *testing.T) {
 			then:  "https://new.example/s/8f3c/",
 		},
 		"a withdrawal": {
-			lost:  func(f *fixture) { f.SetAcceptance(false) },
-			again: func(f *fixture) { f.SetAcceptance(false) },
+			lost:  func(f *fixture) { f.SetStrandAccepted(false) },
+			again: func(f *fixture) { f.SetStrandAccepted(false) },
 			vault: "",
 			then:  string(registry.Withdrawn),
 		},
@@ -122,7 +122,7 @@ func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true
 		backup := f.Fork()
-		f.SetAcceptance(false)
+		f.SetStrandAccepted(false)
 		f.publish()
 		f.mustResolve(f.Alice)
 		f.restore(backup)
@@ -138,7 +138,7 @@ func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 		}
 
 		// The provider withdraws once more.
-		f.SetAcceptance(false)
+		f.SetStrandAccepted(false)
 		f.publish()
 		if _, err := f.resolver.Bundle(f.Context(), string(f.Alice), Query{Fresh: true}); err != nil {
 			f.Errorf("after the withdrawal was signed again: %v", err)

@@ -66,7 +66,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 		}
 
 		proved := rollback.HighWaterMark{Opening: subject.Opening, TimelineNumber: a.Epoch, Iat: iats[k]}
-		passes, err := l.checkRestore(subject, rollback.Facts{Kind: kinds[k], Known: known, Proved: proved})
+		passes, err := l.checkRestore(subject, rollback.SubjectFacts{Kind: kinds[k], Known: known, Proved: proved})
 		if err != nil {
 			return err
 		}
@@ -124,7 +124,7 @@ type loss struct {
 
 // checkRestore reports whether a subject's proved count may be merged with the stored count. If a restore has lost a change,
 // it adds the subject to l.lost.
-func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (passes bool, _ error) {
+func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.SubjectFacts) (passes bool, _ error) {
 	if facts.Kind == rollback.Record && facts.WasRegistryRestored() {
 		facts.Extends = subject.Extends(facts.Known.Opening)
 		facts.LacksHistory = repair.LacksHistory(subject)

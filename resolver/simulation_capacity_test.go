@@ -21,7 +21,7 @@ type capacity struct {
 	busyUntil   map[string]time.Time // by node
 	turn        int                  // the load balancer's round-robin counter
 
-	quota *limit.Buckets[string] // one bucket per URL of country xz
+	quota *limit.TokenBuckets[string] // one bucket per URL of country xz
 }
 
 func (n *network) setResponseTimes(fastest, slowest time.Duration) {
@@ -72,7 +72,7 @@ func (n *network) setQuota(perSecond float64) {
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.capacity.quota = limit.NewBuckets[string](perSecond, 2*perSecond)
+	n.capacity.quota = limit.NewTokenBuckets[string](perSecond, 2*perSecond)
 }
 
 // withinQuota charges a request to the quota, and reports whether it is allowed. As at a real node, a bulk request costs extra

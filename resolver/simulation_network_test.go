@@ -149,7 +149,7 @@ func (n *network) transport() http.RoundTripper {
 	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "simulation", CurvePreferences: []tls.CurveID{tls.X25519}}
 	config.RootCAs.AddCert(certificate().Leaf)
 
-	t := outbound.New(config)
+	t := outbound.NewTransport(config)
 	t.Proxy = nil
 	t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
 		n.mu.Lock()

@@ -130,10 +130,10 @@ func (a *Attestor) Refresh(ctx context.Context) {
 		next.notReady = fmt.Errorf("%s has retired or removed this server's key: start the server with a current key",
 			a.Signer.ID)
 	case next.login == nil:
-		next.origin = attest.DomainOrigin(self.Record.Domain)
+		next.origin = attest.BaseURLForDomain(self.Record.Domain)
 		next.login, next.notReady = a.Provider.discover(ctx)
 	default:
-		next.origin = attest.DomainOrigin(self.Record.Domain)
+		next.origin = attest.BaseURLForDomain(self.Record.Domain)
 		next.notReady = nil
 	}
 	a.state.Store(&next)

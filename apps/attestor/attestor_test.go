@@ -193,7 +193,7 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 
 func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	s := newFixture(t)
-	bob := s.Passport()
+	bob := s.NewPassport()
 	verifier := oauth2.GenerateVerifier()
 	issuer := s.origin + attest.PathIssuer
 	assertion := func(by grant.Signer, aud string) string { return rogue.Must(grant.Assert(by, aud, s.Now())) }
@@ -294,7 +294,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 		}
 	}
 
-	second, third := s.Passport(), s.Passport()
+	second, third := s.NewPassport(), s.NewPassport()
 	expect(s.alice, nil)
 	expect(s.alice, nil)
 	expect(second, attest.AccountLinked)
@@ -306,7 +306,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	// deactivation is final.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
-	s.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) // the registry claims, without proof, that the passport is gone
+	s.SetFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.AccountLinked)
 	s.SetFault(s.alice.ID, nil)
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that Deactivate signs with

@@ -156,8 +156,8 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 	site := httptest.NewUnstartedServer(nil)
 	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
 	s.telecom = s.Attestor(domain)
-	s.alice = s.Passport()
-	s.origin = attest.DomainOrigin(domain)
+	s.alice = s.NewPassport()
+	s.origin = attest.BaseURLForDomain(domain)
 
 	s.server = rogue.Must(attestor.New(attestor.Config{
 		Signer:    s.telecom.Signer,

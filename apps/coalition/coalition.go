@@ -82,7 +82,7 @@ type Status struct {
 	Published string                     `json:"published,omitzero"`
 	Next      string                     `json:"next"`
 	Due       time.Time                  `json:"due"`
-	Count     *AnswerCountResult         `json:"count,omitzero"` // the last count since the process started
+	Count     *TallyResult               `json:"count,omitzero"` // the last count since the process started
 }
 
 // GateStatus is the status of one provider's gate.

@@ -39,7 +39,7 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 		newer.Iat++
 		twice.GiveGrant(s.vault, newer)
 
-		other := s.world.Passport()
+		other := s.world.NewPassport()
 		terms := s.storeAnswer(other, s.vault, "answer", answer(0, 0))
 		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // the hash of other questions
 		other.GiveGrant(s.vault, terms)
@@ -163,7 +163,7 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 		good := s.world.Attestor("good.example")
 		suspended := s.world.Attestor("bad.example")
 		for _, attestor := range []*gatetest.Organisation{&good, &suspended, nil} {
-			p := s.world.Passport()
+			p := s.world.NewPassport()
 			c := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
 			if attestor != nil {
 				jwt, _, _ := strings.Cut(attestor.Attest(p).Text(), "~")

@@ -133,7 +133,7 @@ func (s *fixture) storeAnswer(p gatetest.Passport, v *gatetest.Vault, strand, te
 
 // addMember creates a holder who has stored this answer at v, and granted it to the coalition.
 func (s *fixture) addMember(v *gatetest.Vault, text string) (gatetest.Passport, *grant.Grant) {
-	p := s.world.Passport()
+	p := s.world.NewPassport()
 	return p, p.GiveGrant(v, s.storeAnswer(p, v, "answer", text))
 }
 

@@ -225,7 +225,7 @@ func TestSkippedMemberIsCountedWhenGateHasCapacity(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
-		p := s.world.Passport()
+		p := s.world.NewPassport()
 		wrong := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
 		wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
 		p.GiveGrant(s.vault, wrong)

@@ -20,8 +20,8 @@ import (
 // members see each count as an access to their data.
 const recountAfter = time.Hour
 
-// AnswerCountResult is the result of reading all members' answers once.
-type AnswerCountResult struct {
+// TallyResult is the result of reading all members' answers once.
+type TallyResult struct {
 	Period    string               `json:"period"`
 	Published bool                 `json:"published"`
 	Ended     time.Time            `json:"ended"`
@@ -105,7 +105,7 @@ func (c *Coalition) PollAndPublish(ctx context.Context) error {
 // PublishTableNow publishes the next table now, even if its period has not ended. If some answers cannot be read or a gate has
 // too many members, it fails with kind Unavailable, unless the partial flag is set. It fails with kind Conflict if the current
 // period already has a table.
-func (c *Coalition) PublishTableNow(ctx context.Context, partial bool) (count *AnswerCountResult, _ error) {
+func (c *Coalition) PublishTableNow(ctx context.Context, partial bool) (count *TallyResult, _ error) {
 	err := c.exclusively(ctx, func() error {
 		prepareErr := c.prepare(ctx)
 		loadErr := c.load(ctx)
@@ -182,7 +182,7 @@ func tooManyMembersError(period compare.Period) error {
 // publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every count in
 // their access logs, so publish does not start a count that is certain to fail. A gate with too many members does not prevent the
 // count: counting removes ended grants, which may bring that gate under the limit.
-func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*AnswerCountResult, error) {
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*TallyResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {
 			return nil, err
@@ -213,7 +213,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollRe
 		return nil, err
 	}
 
-	count := &AnswerCountResult{Period: period.Name}
+	count := &TallyResult{Period: period.Name}
 	defer func() {
 		count.Ended = c.Now()
 		count.Seconds = time.Since(began).Seconds()

@@ -57,7 +57,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 		}
 		out.WriteFrame(frameRow, keyFormat, format)
 		return r.Scan("", "", func(key string, value []byte) bool {
-			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) && !login.IsLoginKeyRow(key) {
+			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) && !login.RowHoldsLoginKeys(key) {
 				out.WriteFrame(frameRow, key, value)
 			}
 			return out.Err == nil
@@ -136,7 +136,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo
 			format = value
 			return prepareRestore(ctx, to)
 		}
-		if login.IsLoginKeyRow(key) { // older backups contain login keys
+		if login.RowHoldsLoginKeys(key) { // older backups contain login keys
 			return nil
 		}
 		waiting[key] = value

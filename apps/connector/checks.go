@@ -32,11 +32,11 @@ func (c *Connector) Checks() readiness.List {
 
 	return readiness.List{
 		readiness.Fail.Check("store", last.storeErr),
-		readiness.Warn.CheckFromMessages("storage", last.storeWarnings...),
-		readiness.Warn.CheckWithProblemIf("sign-in", last.record != "", "nobody can sign in: "+last.record),
-		readiness.Warn.CheckWithProblemIf("vaults", vaults > 0,
+		readiness.Warn.NewCheckFromMessages("storage", last.storeWarnings...),
+		readiness.Warn.NewConditionalCheck("sign-in", last.record != "", "nobody can sign in: "+last.record),
+		readiness.Warn.NewConditionalCheck("vaults", vaults > 0,
 			fmt.Sprintf("the grant feeds of %d of the customers' vaults cannot be read: %s", vaults, c.Updates.VaultFailureCauses())),
-		readiness.Warn.CheckFromMessages("webhooks", webhooks...),
+		readiness.Warn.NewCheckFromMessages("webhooks", webhooks...),
 	}
 }
 

@@ -69,7 +69,7 @@ func (s *fixture) runWithKills() {
 
 	addCustomers := func(n int) {
 		for range n {
-			h := &holder{Passport: s.Passport()}
+			h := &holder{Passport: s.NewPassport()}
 			all = append(all, h)
 			s.logIn(h)
 			if len(all)%3 == 0 {
@@ -95,7 +95,7 @@ func (s *fixture) runWithKills() {
 	// Kill all connectors after the application has received an event, but before they see its response.
 	s.killAtWebhook.Store(true)
 	s.webhookDown.Store(false)
-	testkit.RetryUntilOKWithin(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.ErrorUnless("a webhook after the outage", func() bool {
+	testkit.RetryUntilOKWithin(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.ConditionAsErrorFunc("a webhook after the outage", func() bool {
 		return !s.killAtWebhook.Load()
 	}))
 

@@ -90,7 +90,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 	t.Cleanup(domain.Close)
 	t.Cleanup(webhook.Close)
 
-	shop := w.CompanyWithDomain(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
+	shop := w.NewCompanyWithDomain(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
 	for name := range personalRecords {
 		sh, _ := shape.Find(name)
 		shop.Uses[0].Class = append(shop.Uses[0].Class, sh.Class)
@@ -281,7 +281,7 @@ func (p *process) start(t *testing.T) {
 			return err
 		}
 		answer.Body.Close()
-		return testkit.ErrorUnless("the keys, not "+answer.Status, func() bool { return answer.StatusCode == http.StatusOK })()
+		return testkit.ConditionAsErrorFunc("the keys, not "+answer.Status, func() bool { return answer.StatusCode == http.StatusOK })()
 	}))
 }
 

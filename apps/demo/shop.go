@@ -23,7 +23,7 @@ const importHint = "Or import the sample orders: in your wallet, open My data, c
 func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
 		p.Hint = importHint
-		shop.ShowHTML(w, r, p)
+		shop.WriteHTML(w, r, p)
 		return
 	}
 

@@ -58,7 +58,7 @@ func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder s
 		return p, err
 	}
 
-	found, err := g.config.Upstream.HasExactName(ctx, "", p.Folder+"/")
+	found, err := g.config.Upstream.HasEntryWithExactName(ctx, "", p.Folder+"/")
 	if err != nil {
 		p.Warning = "the gate could not check that the upstream has this folder: " + err.Error()
 	} else if !found {
@@ -128,9 +128,9 @@ func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
 func (g *Gate) DamagedFileCount() int64 { return g.damages.Count() }
 
-// FindOrphans returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
+// FindOrphanedData returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
 // passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
-func (g *Gate) FindOrphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+func (g *Gate) FindOrphanedData(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.FindByPassport(ctx, passport)
 }
 
@@ -143,8 +143,10 @@ func HasFolders(ctx context.Context, r storage.Rows) (found bool, _ error) {
 // it in the background. A failed job is retried ten minutes later.
 func (g *Gate) RunMaintenance(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
 
-// Backlog returns the progress of background work, across all gates that share the store.
-func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklog(ctx, g.store) }
+// MaintenanceBacklog returns the progress of background work, across all gates that share the store.
+func (g *Gate) MaintenanceBacklog(ctx context.Context) (MaintenanceBacklog, error) {
+	return readBacklog(ctx, g.store)
+}
 
 // Backup writes a consistent snapshot of all folders, grants and receipts, while the gate keeps serving. If withFiles is set and
 // the gate has no upstream, it includes the content of all files. A backup contains personal data, but none of the gate's

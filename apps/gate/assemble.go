@@ -44,7 +44,7 @@ func (g *Gate) assembleAccess() {
 		ReloadKey: c.ReloadKey}
 
 	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
-	g.access = &grants.Checker{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider, Receipts: g.receipts,
+	g.access = &grants.AccessChecker{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider, Receipts: g.receipts,
 		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnlyMode(c.ReadOnly)}
 	g.grants = &grants.Service{Exclusive: exclusive, Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
 		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
@@ -112,7 +112,7 @@ func (g *Gate) assembleCustomers() {
 
 func (g *Gate) assembleRouter() {
 	c := g.config
-	issuers := lookups.NewIssuers(g.provider)
+	issuers := lookups.NewIssuerSelector(g.provider)
 	limiter := &uploads.Limiter{MaxFileBytes: c.Limits.FileBytes, HasRoom: c.HasRoom}
 
 	routes := &router{

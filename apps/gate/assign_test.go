@@ -16,9 +16,9 @@ import (
 func TestAddFolderRequiresActivePassport(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		closed := s.Passport()
+		closed := s.NewPassport()
 		closed.Deactivate()
-		unreachable := s.Passport()
+		unreachable := s.NewPassport()
 		s.World.SetFault(unreachable.ID, gatetest.RespondUnavailable)
 
 		typo := []byte(s.alice.ID)
@@ -97,7 +97,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 	}
 	s.noError(s.vault.Gate.RunMaintenance(ctx))
 
-	bob := s.Passport()
+	bob := s.NewPassport()
 	s.path = must(s.vault.Gate.AddFolder(ctx, bob.ID, "mail", folder)).Path
 	bob.AddStrand(s.vault, "mail", registry.Granted, gatetest.Purchases)
 	s.equal("Bob's file", must(s.get(bob.SessionAt(s.vault), "old.txt")), "ten years")

@@ -20,7 +20,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
-		g.stopped.Go(func() { g.upstream.RecordExistenceOfFirstFolders(ctx) })
+		g.stopped.Go(func() { g.upstream.SeedFolderExistenceRecords(ctx) })
 		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}
 
@@ -36,7 +36,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.RefreshRecord(ctx)
-			_ = g.secrets.SaveKnownKeyTheft(ctx) // Gate.Checks reports a failing store
+			_ = g.secrets.PersistSecretRevocation(ctx) // Gate.Checks reports a failing store
 			return nil
 		})
 	})
@@ -55,8 +55,8 @@ func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunDueJobs) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropExpiredAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
-	g.startPasses(ctx, g.maintenance.StoreScans())
-	g.startPasses(ctx, g.reacceptor.StoreScans())
+	g.startPasses(ctx, g.maintenance.BackgroundScans())
+	g.startPasses(ctx, g.reacceptor.BackgroundScans())
 }
 
 func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
@@ -69,8 +69,8 @@ func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 
 // startGrantFeed starts the goroutines that count file changes for subscribed companies, and send notices to companies.
 func (g *Gate) startGrantFeed(ctx context.Context) {
-	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.feed.CountPendingChanges) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.CountAllPendingChanges) })
+	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.feed.ProcessPendingChanges) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.ProcessAllPendingChanges) })
 
 	if g.config.NoNotices {
 		return

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 )
 
-// Backlog describes the progress of background work on a gate's store.
-type Backlog struct {
+// MaintenanceBacklog describes the progress of background work on a gate's store.
+type MaintenanceBacklog struct {
 	Erasures int // erased customers whose leftover data is still being searched for
 	Passes   []StoreScanProgress
 }
@@ -27,7 +27,7 @@ type StoreScanProgress struct {
 // lateErasure is how long an erasure may stay unfinished before the gate warns.
 const lateErasure = 7 * day
 
-func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
+func readBacklog(ctx context.Context, s rows.Store) (b MaintenanceBacklog, _ error) {
 	customers := map[string]bool{}
 	for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
 		err := rows.Each(ctx, s, queue, func(_ string, w erase.QueuedErasure) error {

@@ -173,7 +173,7 @@ func (s *scene) readers(n int) []reader {
 	var holders []holder
 	var shops []gatetest.Organisation
 	for range 100 {
-		p := s.Passport()
+		p := s.NewPassport()
 		h := holder{p, p.SessionAt(s.vault), p.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path}
 		s.noError(h.session.Put(s.Context(), h.path, "f.json", textUpload(string(make([]byte, 1000)))))
 		holders = append(holders, h)

@@ -48,17 +48,17 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 	}
 	return append(list,
 		readiness.Fail.Check("record"),
-		readiness.Warn.CheckFromMessages("journal", journalWarnings...),
+		readiness.Warn.NewCheckFromMessages("journal", journalWarnings...),
 		readiness.Warn.Check("record-proof", err),
-		readiness.Warn.CheckWithProblemIf("rotation-keys", g.RotationKeysChangedRecently(), lookups.RotationKeysChangedWarning),
-		readiness.Warn.CheckFromMessages("damage", g.damages.Warnings()...),
-		readiness.Warn.CheckFromMessages("storage", g.health.check(ctx, g.config, g.now())...),
-		readiness.Warn.CheckFromMessages("ownership", g.ownership.Warnings(ctx)...),
-		readiness.Warn.CheckFromMessages("acceptances", g.reacceptor.Warnings(ctx, p)...),
-		readiness.Warn.CheckFromMessages("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
-		readiness.Warn.CheckFromMessages("upstream-auth", credential...),
-		readiness.Warn.CheckWithProblemIf("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
-		readiness.Warn.CheckWithProblemIf("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
+		readiness.Warn.NewConditionalCheck("rotation-keys", g.RotationKeysChangedRecently(), lookups.RotationKeysChangedWarning),
+		readiness.Warn.NewCheckFromMessages("damage", g.damages.Warnings()...),
+		readiness.Warn.NewCheckFromMessages("storage", g.health.check(ctx, g.config, g.now())...),
+		readiness.Warn.NewCheckFromMessages("ownership", g.ownership.Warnings(ctx)...),
+		readiness.Warn.NewCheckFromMessages("acceptances", g.reacceptor.Warnings(ctx, p)...),
+		readiness.Warn.NewCheckFromMessages("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
+		readiness.Warn.NewCheckFromMessages("upstream-auth", credential...),
+		readiness.Warn.NewConditionalCheck("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
+		readiness.Warn.NewConditionalCheck("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
 }
 
 // storeHealth checks the database, the bucket and the upstream for Gate.Checks, and caches the warnings.

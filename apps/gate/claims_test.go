@@ -39,7 +39,7 @@ func withEachFolder(t *testing.T, test func(*claimScene)) {
 					c.Upstream = upstreamOf(t, server)
 					c.Revocations = filepath.Join(t.TempDir(), "revocations")
 				})}}
-				s.carol = s.Passport()
+				s.carol = s.NewPassport()
 				test(s)
 			})
 		})
@@ -88,7 +88,7 @@ func (s *claimScene) wantReserved() {
 	s.Helper()
 	parent, _, _ := strings.Cut(s.folder, "/")
 	for _, folder := range []string{s.folder, parent, s.folder + "/inside"} {
-		err := s.assign(s.Passport(), folder)
+		err := s.assign(s.NewPassport(), folder)
 		s.wantReason(vault.Conflict, err)
 		s.contains(err.Error(), gate.PassportAlias(s.carol.ID))
 	}
@@ -110,12 +110,12 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 
 				s.restoreWith(journal)
 				s.wantReserved()
-				s.noError(s.assign(s.Passport(), "accounts/1"))
-				s.contains(fmt.Sprint(must(s.vault.Gate.FindOrphans(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
+				s.noError(s.assign(s.NewPassport(), "accounts/1"))
+				s.contains(fmt.Sprint(must(s.vault.Gate.FindOrphanedData(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
 				if moved {
 					s.wantReason(vault.Conflict, s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 				} else {
-					advice := s.assign(s.Passport(), s.folder).Error()
+					advice := s.assign(s.NewPassport(), s.folder).Error()
 					s.contains(advice, "gate place add")
 					s.notContains(advice, "customer erase")
 				}
@@ -127,7 +127,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 
 				// The erasure has released the folder, whichever journal is replayed first.
 				s.restoreWith(s.journalText(), journal)
-				s.noError(s.assign(s.Passport(), s.folder))
+				s.noError(s.assign(s.NewPassport(), s.folder))
 			})
 		})
 	}
@@ -151,7 +151,7 @@ func TestRepairOfFolderAssignmentLostInRestore(t *testing.T) {
 
 		s.restoreWith(journal)
 		s.noError(s.assign(s.carol, s.folder))
-		s.equal("orphans", len(must(s.vault.Gate.FindOrphans(s.Context(), s.carol.ID))), 0)
+		s.equal("orphans", len(must(s.vault.Gate.FindOrphanedData(s.Context(), s.carol.ID))), 0)
 
 		s.restoreWith(journal)
 		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
@@ -243,7 +243,7 @@ func TestEraseKeepsAssignedFolderIfRestoreLackedJournal(t *testing.T) {
 
 		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 		s.noError(s.erase(s.carol.ID))
-		s.noError(s.assign(s.Passport(), s.folder))
+		s.noError(s.assign(s.NewPassport(), s.folder))
 		s.equal("files", s.filesLeft(), 2)
 	})
 }

@@ -63,7 +63,7 @@ func TestForwardClockJumpDeletesNoData(t *testing.T) {
 		s.noError(s.read(s.shopSession(live)))
 		s.equal("versions in the trash", len(s.trash()), 1)
 		s.equal("path of the unused place", must(s.holder().Place(ctx, "unused", "")).Path, unused.Path)
-		must(s.Passport().SessionAt(s.vault).Place(ctx, "new", code))
+		must(s.NewPassport().SessionAt(s.vault).Place(ctx, "new", code))
 
 		// Once the registry confirms that a year has passed, the trash and the receipts expire.
 		s.AdvanceClock(year)

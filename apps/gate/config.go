@@ -106,7 +106,7 @@ type Settings struct {
 	Limits
 
 	// Outage limits how long grants keep allowing reads while a country's registry is unreachable: it is the maximum age of the
-	// last proof. Its upper bound is well below tokens.MaxKeyProofAgeDuringOutage, so that a holder can always revoke a grant that still allows
+	// last proof. Its upper bound is well below tokens.MaxProofAgeDuringOutage, so that a holder can always revoke a grant that still allows
 	// reads.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
@@ -185,7 +185,7 @@ func (c *Config) complete() error {
 	}
 
 	r := &c.Resolver
-	r.MaxStale = tokens.MaxKeyProofAgeDuringOutage
+	r.MaxStale = tokens.MaxProofAgeDuringOutage
 	r.Backoff = true
 	if r.Timeout == 0 {
 		r.Silence = cmp.Or(r.Silence, 3*time.Second)

@@ -75,7 +75,7 @@ func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Custom
 		return err
 	}
 
-	departures := accounts.DepartureChecker{Store: cs.store, Lookups: cs.parties, Now: cs.now}
+	departures := accounts.CustomerDepartureChecker{Store: cs.store, Lookups: cs.parties, Now: cs.now}
 	return departures.CheckEachCustomer(ctx, after, func(id registry.ID, unchecked bool) error {
 		c, err := cs.read(ctx, id)
 		if errors.Is(err, vault.NotFound) {

@@ -17,7 +17,7 @@ var ErrFilesMayRemain error = files.ErrFilesMayRemain
 
 type EraseResult struct {
 	Known           bool  // the gate had data about the customer
-	Searching       bool  // a background search for leftover data is pending: see Backlog.Erasures
+	Searching       bool  // a background search for leftover data is pending: see MaintenanceBacklog.Erasures
 	DeletionBlocked error // why the customer's file contents are not deleted yet, or nil
 
 	// GrantsPending says why the customer's grants have not ended yet, or is nil. The customer stays blocked, with the status
@@ -52,11 +52,11 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	return done.Known, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsSmallVault is true, it does not search for
+// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsVaultQuickToSearch is true, it does not search for
 // the customer's orphans, invitations and other leftover data. A background scan does that later, for all pending erasures
 // together.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
-	small, _ := cs.IsSmallVault(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
+	small, _ := cs.IsVaultQuickToSearch(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)
 	return done, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
@@ -67,8 +67,8 @@ func (cs *Customers) ConfirmFoldersDeleted(ctx context.Context, passport registr
 	return cs.upstream.ConfirmLeftoversDeleted(ctx, passport)
 }
 
-// IsSmallVault reports whether the vault is small enough to search without a noticeable delay.
-func (cs *Customers) IsSmallVault(ctx context.Context) (bool, error) {
+// IsVaultQuickToSearch reports whether the vault is small enough to search without a noticeable delay.
+func (cs *Customers) IsVaultQuickToSearch(ctx context.Context) (bool, error) {
 	return cs.orphans.IsStoreSmall(ctx)
 }
 

@@ -54,7 +54,7 @@ func TestInvitationLifecycle(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		customers := s.restart(func(c *gate.Config) { c.Invitations = true })
-		bob := s.Passport()
+		bob := s.NewPassport()
 		profile := gate.Profile{Label: "Bob", Plan: "small", QuotaBytes: 10}
 		code, _ := s.invite(profile)
 
@@ -88,7 +88,7 @@ func TestInvitationLifecycle(t *testing.T) {
 		}))
 		s.equal("status", s.invitations()[0].Status, "open")
 
-		carol := s.Passport()
+		carol := s.NewPassport()
 		s.noError(errOf(carol.SessionAt(s.vault).Place(ctx, "a", "earlier")))
 		s.equal("passport", s.invitations()[0].Passport, carol.ID)
 	})
@@ -352,7 +352,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	s.noError(errOf(gates[1].Customers().Erase(ctx, s.alice.ID)))
 	s.equal("remaining rows", rowsWith(rows, string(s.alice.ID)), "")
 
-	s.alice = s.Passport()
+	s.alice = s.NewPassport()
 	s.path = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	checkMonthlyUsage(s.scene, gates[:]...)
 }
@@ -379,10 +379,10 @@ func TestStrandPathDoesNotRevealUpstreamFolderName(t *testing.T) {
 		s.notContains(p.Path, "annabella")
 
 		for _, taken := range []string{"users", name, name + "/x"} {
-			s.wantReason(vault.Conflict, errOf(g.AddFolder(ctx, s.Passport().ID, "other", taken)))
+			s.wantReason(vault.Conflict, errOf(g.AddFolder(ctx, s.NewPassport().ID, "other", taken)))
 		}
 		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-			s.wantReason(vault.Invalid, errOf(g.AddFolder(ctx, s.Passport().ID, "other", wrong)))
+			s.wantReason(vault.Invalid, errOf(g.AddFolder(ctx, s.NewPassport().ID, "other", wrong)))
 		}
 		s.contains(must(g.AddFolder(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
 
@@ -414,7 +414,7 @@ func TestGateToleratesCorruptCustomerRows(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
-		bob := s.Passport()
+		bob := s.NewPassport()
 		s.noError(errOf(g.AddFolder(ctx, bob.ID, "mail", "accounts/1")))
 
 		// Corrupt Alice's customer row and one of her usage rows.

@@ -23,7 +23,7 @@ import (
 // or from an anonymous client if the holder has made an open grant, which lets anyone read.
 type dataHandlers struct {
 	store   rows.Store
-	access  *grants.Checker
+	access  *grants.AccessChecker
 	tokens  *tokens.Service
 	uploads *uploads.Limiter
 	backend files.Backend
@@ -93,7 +93,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		w.begin = writable
 	}
-	w.Watch(nil, stillAuthorized) // nil: a holder has no grant that could end
+	w.SetAccessChecks(nil, stillAuthorized) // nil: a holder has no grant that could end
 
 	switch method := c.r.Method; {
 	case reading:
@@ -117,7 +117,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 	defer body.End()
 	c.upload = body
-	body.Watch(nil, func() error {
+	body.SetAccessChecks(nil, func() error {
 		if err := stillAuthorized(); err != nil {
 			return err
 		}
@@ -148,7 +148,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	}
 
 	w := &transfer{call: c}
-	w.Watch(nil, func() error {
+	w.SetAccessChecks(nil, func() error {
 		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
@@ -162,7 +162,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 // readGranted handles a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
-	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.NewPathChooser(route))
+	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.NewGrantPathMatcher(route))
 	if err != nil {
 		return err
 	}
@@ -188,7 +188,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	p := a.Row.Content.Permission
 
 	// Do not try the other Unicode spelling if the grant has shapes. Such a grant covers only certain kinds of records, and
-	// files.ServeFilteredByShape selects their files by exact name.
+	// files.ServeOnlyGrantedShapes selects their files by exact name.
 	if err == nil && len(p.Shapes) == 0 {
 		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
 	}
@@ -197,9 +197,9 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.Watch(h.access.NewTransferChecks(c.r.Context(), a))
+	w.SetAccessChecks(h.access.NewReauthorizationFuncs(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
-		return w.result(files.ServeFilteredByShape(w, c.r, h.backend, at, p))
+		return w.result(files.ServeOnlyGrantedShapes(w, c.r, h.backend, at, p))
 	}
 	return w.result(h.backend.Read(w, c.r, at))
 }
@@ -211,7 +211,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if c.r.Method != http.MethodPost {
 		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
 	}
-	a, err := h.access.Authorize(ctx, name, key, action, grants.NewPathChooser(route))
+	a, err := h.access.Authorize(ctx, name, key, action, grants.NewGrantPathMatcher(route))
 	if err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		// A new Alice leaves every kind of trace: a label, folders, grants, old versions, a damaged file and a logged error.
 		code, _ := s.invite(gate.Profile{Label: "Alice Andersson"})
 		var before, after bytes.Buffer
-		s.alice = s.Passport()
+		s.alice = s.NewPassport()
 		s.noError(errOf(s.holder().Place(ctx, "purchases", code)))
 		s.path = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 		gone := s.alice.AddStrand(s.vault, "gone", registry.Granted, gatetest.Purchases).Strand.Path
@@ -225,7 +225,7 @@ func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
 		ctx := t.Context()
 		g := s.vault.Gate
 		rows := s.vault.Config.Rows
-		bob := s.Passport()
+		bob := s.NewPassport()
 		s.noError(errOf(g.AddFolder(ctx, s.alice.ID, "mail", "accounts/1")))
 		s.noError(g.RemoveFolder(ctx, "accounts/1"))
 

@@ -27,7 +27,7 @@ import (
 
 const (
 	TokenLife   = tokens.Lifetime
-	KeepKeys    = tokens.MaxKeyProofAgeDuringOutage
+	KeepKeys    = tokens.MaxProofAgeDuringOutage
 	KeepDeleted = accounts.TrashRetention
 )
 
@@ -165,7 +165,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 
 // CountChanges counts the pending file changes for the grant feed. It skips a change if the gate cannot yet decide whether the
 // company has access.
-func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.CountAllPendingChanges(ctx) }
+func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.ProcessAllPendingChanges(ctx) }
 
 // CustomerID returns the passport of the i-th customer that AddCustomers creates.
 func CustomerID(i int) registry.ID {
@@ -186,7 +186,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 		t.Put(rows.PrefixStrandFolder+p.Path, p)
 		t.Put(rows.PrefixHolderFolder+string(p.Holder)+"/"+p.Path, p.ID)
 
-		origin := files.NameOwnerFor(t, g.config.Provider, p.Holder)
+		origin := files.StorageOwnerFor(t, g.config.Provider, p.Holder)
 		for i := range filesEach {
 			f := rows.File{Blob: origin.NewName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
 			t.Put(fmt.Sprint(rows.PrefixFile, p.Path, "/", i), f)
@@ -219,7 +219,7 @@ func DeletionJournalLine(customer int, name string) string {
 
 // EraseJournalLine returns the journal line that records the erasure of a customer from AddCustomers.
 func EraseJournalLine(customer int) string {
-	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: accounts.CustomerRow{Since: 1}.Alias(CustomerID(customer))})
+	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: accounts.CustomerRow{Since: 1}.JournalAlias(CustomerID(customer))})
 }
 
 // lineOf stamps an entry with the current time, and formats it as a line of the journal.
@@ -230,7 +230,7 @@ func lineOf(e journal.Entry) string {
 
 // OrphanName returns a new blob name that belongs to the passport, and that no row refers to.
 func (g *Gate) OrphanName(passport registry.ID) string {
-	return files.NameOwner{Provider: g.config.Provider, Customer: PassportAlias(passport), Period: "an earlier period"}.NewName()
+	return files.StorageOwner{Provider: g.config.Provider, Customer: PassportAlias(passport), Period: "an earlier period"}.NewName()
 }
 
 // Crash stops the gate without writing its final heartbeat.

@@ -354,7 +354,7 @@ func TestNewCustomerNeedsValidUnusedInvitation(t *testing.T) {
 		ctx := t.Context()
 		s.vault.Config.Invitations = true
 		s.vault.SetHandler(s.vault.StartAnotherGate())
-		bob := s.Passport()
+		bob := s.NewPassport()
 		code := s.inviteFor(day)
 		late := s.inviteFor(time.Minute)
 		s.AdvanceClock(time.Hour)
@@ -369,7 +369,7 @@ func TestNewCustomerNeedsValidUnusedInvitation(t *testing.T) {
 
 		// An existing customer needs no further code, and no one else can reuse the code.
 		s.noError(errOf(bob.SessionAt(s.vault).Place(ctx, "b", "")))
-		s.wantReason(vault.InvitationNeeded, errOf(s.Passport().SessionAt(s.vault).Place(ctx, "a", code)))
+		s.wantReason(vault.InvitationNeeded, errOf(s.NewPassport().SessionAt(s.vault).Place(ctx, "a", code)))
 	})
 }
 
@@ -402,7 +402,7 @@ func TestProviderAdminOperations(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
-		bob := s.Passport()
+		bob := s.NewPassport()
 		for range 2 {
 			s.noError(errOf(g.AddFolder(ctx, bob.ID, "old", "/people/bob/")))
 		}

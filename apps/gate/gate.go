@@ -52,7 +52,7 @@ type Gate struct {
 	provider    *lookups.Provider
 	secrets     *tokens.Secrets
 	tokens      *tokens.Service
-	access      *grants.Checker
+	access      *grants.AccessChecker
 	receipts    *grants.Receipts
 	grants      *grants.Service
 	trash       *trash.Bin
@@ -106,7 +106,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 
 	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
 	// serving. Continuing is safe, because the gate never accepts a permanent secret, and retries this step in the background.
-	if err := g.secrets.SaveKnownKeyTheft(ctx); err != nil {
+	if err := g.secrets.PersistSecretRevocation(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
 
@@ -203,8 +203,8 @@ func (g *Gate) Issuer() string {
 	return ""
 }
 
-// FollowLag returns the lag of the gate's resolver for each country in Config.Resolver.Follow. See resolver.Resolver.FollowLag.
-func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.FollowLag() }
+// RegistryLogLag returns the lag of the gate's resolver for each country in Config.Resolver.Follow. See resolver.Resolver.FollowLag.
+func (g *Gate) RegistryLogLag() map[registry.Country]time.Duration { return g.parties.RegistryLogLag() }
 
 // ResolverStats returns the per-country statistics of the gate's resolver.
 func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }

@@ -50,7 +50,7 @@ func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
 		c.NoticeTransport = d
 	})
 
-	s.shop = s.CompanyWithDomain("example.com", nil)
+	s.shop = s.NewCompanyWithDomain("example.com", nil)
 	return s
 }
 

@@ -234,7 +234,7 @@ func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
 		g := s.giveGrant(nil)
 
 		// Neither another holder nor another company can revoke the grant. The shop cannot revoke it with its read token either.
-		s.wantReason(vault.NotFound, errOf(s.Passport().SessionAt(s.vault).Revoke(t.Context(), g.Name)))
+		s.wantReason(vault.NotFound, errOf(s.NewPassport().SessionAt(s.vault).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
 

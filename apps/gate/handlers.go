@@ -30,7 +30,7 @@ import (
 // tokens.RecentProof needs a recent proof, and tokens.NewProof always queries the registry.
 type handlers struct {
 	provider *lookups.Provider
-	issuers  *lookups.Issuers
+	issuers  *lookups.IssuerSelector
 	tokens   *tokens.Service
 	receipts *grants.Receipts
 	feed     *grantfeed.Feed
@@ -261,7 +261,7 @@ func (h *handlers) deposit(c *call) error {
 		return err
 	}
 
-	receipt, known, err := h.grants.Deposit(c.r.Context(), c.from, who.ResolvedRecord, g)
+	receipt, known, err := h.grants.StoreGrant(c.r.Context(), c.from, who.ResolvedRecord, g)
 	if err != nil {
 		return err
 	}

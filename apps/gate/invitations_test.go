@@ -167,7 +167,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 		s.notContains(s.path, "anna")
 
 		// Only Alice can redeem the code again, and doing so does not undo the provider's later changes.
-		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.Passport(), code)))
+		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.NewPassport(), code)))
 		s.noError(s.vault.Gate.UnassignFolder(t.Context(), "a/1"))
 		again := must(s.redeem(s.alice, code, "files", "files-3"))
 		s.equal("the remaining place", len(again) == 1 && again[0].ID == "files-3", true)
@@ -186,7 +186,7 @@ func TestCreateFolderRejectsInvitationForExistingFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		code := s.inviteTo("anna", "a/1").Code
-		bob := s.Passport()
+		bob := s.NewPassport()
 		for _, session := range []*vault.Session{s.holder(), bob.SessionAt(s.vault)} {
 			for _, id := range []string{"purchases", "new"} {
 				answer, text := s.send(session, http.MethodPut, vault.PathPlaces+id, `{"invitation":"`+code+`"}`,
@@ -215,7 +215,7 @@ func TestRedemptionOverQuotaDoesNotConsumeInvitation(t *testing.T) {
 		s.restart(func(c *gate.Config) { c.Limits.Places = 2 })
 		code := s.inviteTo("anna", "a/1", "a/2").Code
 		s.wantReason(vault.Quota, errOf(s.redeem(s.alice, code)))
-		s.equal("places", len(must(s.redeem(s.Passport(), code))), 2)
+		s.equal("places", len(must(s.redeem(s.NewPassport(), code))), 2)
 	})
 }
 
@@ -235,7 +235,7 @@ func checkCodeWorksOnce(s *scene, folder string) {
 	codes := make(chan string, 8)
 	var sessions []*vault.Session
 	for range cap(codes) {
-		sessions = append(sessions, s.signedIn(s.Passport().SessionAt(s.vault)))
+		sessions = append(sessions, s.signedIn(s.NewPassport().SessionAt(s.vault)))
 	}
 	for range cap(codes) {
 		all.Go(func() {
@@ -281,8 +281,8 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 	var backup bytes.Buffer
 	s.noError(s.vault.Gate.Backup(ctx, &backup, true))
 	rollBack := s.snapshot()
-	must(s.redeem(s.Passport(), used.Code))
-	must(s.Passport().SessionAt(s.vault).Place(ctx, "a", plain))
+	must(s.redeem(s.NewPassport(), used.Code))
+	must(s.NewPassport().SessionAt(s.vault).Place(ctx, "a", plain))
 
 	if loss == "rollback" {
 		rollBack(withReconnect)
@@ -302,7 +302,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 	}
 	s.ExpireCaches()
 
-	thief := s.Passport()
+	thief := s.NewPassport()
 	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
 	s.equal("the redemption in the backup", must(s.vault.Gate.Customers().InvitationRedeemer(ctx, early.ID)), s.alice.ID)
 
@@ -315,9 +315,9 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 		// The folder stays reserved for its passport, until the provider releases it for a new code.
 		s.wantReason(vault.Conflict, s.inviteList(requestFor("1", "a/1"))[0].Refusal)
 		s.noError(s.vault.Gate.UnassignFolder(ctx, "a/1"))
-		s.noError(errOf(s.redeem(s.Passport(), s.inviteTo("1", "a/1").Code)))
+		s.noError(errOf(s.redeem(s.NewPassport(), s.inviteTo("1", "a/1").Code)))
 	}
-	s.noError(errOf(s.redeem(s.Passport(), open.Code)))
+	s.noError(errOf(s.redeem(s.NewPassport(), open.Code)))
 }
 
 func TestRedemptionAfterRollbackWaitsForAllJournals(t *testing.T) {
@@ -330,19 +330,19 @@ func TestRedemptionAfterRollbackWaitsForAllJournals(t *testing.T) {
 		rollBack := s.snapshot()
 
 		// Only the second gate's journal records the redemption, and that gate is down after the rollback.
-		must(s.redeem(s.Passport(), used.Code))
+		must(s.redeem(s.NewPassport(), used.Code))
 		s.noError(second.Close())
 		s.routeTo(first)
 		s.noError(s.put("b.txt", "lost"))
 		rollBack(withReconnect)
 		s.checkForRollback()
 		s.ExpireCaches()
-		thief := s.Passport()
+		thief := s.NewPassport()
 		s.wantReason(vault.Unavailable, errOf(s.redeem(thief, used.Code)))
 
 		s.start("b")
 		s.checkForRollback()
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
-		s.noError(errOf(s.redeem(s.Passport(), open.Code)))
+		s.noError(errOf(s.redeem(s.NewPassport(), open.Code)))
 	})
 }

@@ -190,7 +190,7 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 	s.noError(s.holder().DeletePlace(ctx, back.ID, back.Path))
 	s.noError(s.holder().Delete(ctx, s.path, "again"))
 	s.noError(s.put("again", "newer than its delete"))
-	bob, carol := s.Passport(), s.Passport()
+	bob, carol := s.NewPassport(), s.NewPassport()
 	bob.AddStrand(s.vault, "his", registry.Granted)
 	carol.AddStrand(s.vault, "hers", registry.Granted)
 	s.noError(s.vault.Gate.SetCustomerBlocked(ctx, carol.ID, true))

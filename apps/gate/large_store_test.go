@@ -154,7 +154,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 		s.startIdleGate(sibling)
 
 		// Erase three passports, each with an orphan: a blob that no row refers to. A fourth orphan must stay.
-		bob := s.Passport()
+		bob := s.NewPassport()
 		code, _ := s.invite(gate.Profile{Label: "Bob Berg"})
 		must(bob.SessionAt(s.vault).Place(ctx, "bob", code))
 		s.noError(bob.SessionAt(s.vault).Delete(ctx, s.addFolderWithFile(bob, "bob"), "bob"))
@@ -168,7 +168,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 
 		s.equal("blob listings", blobs.listings.Load(), int64(0))
 		s.equal("stored files", s.storedFiles(), "another's orphan orphan orphan")
-		s.equal("pending erasures", must(g.Backlog(ctx)).Erasures, 3)
+		s.equal("pending erasures", must(g.MaintenanceBacklog(ctx)).Erasures, 3)
 
 		// Alice joins again before the background scan.
 		blobs.listings.Store(0) // do not count the listing made by storedFiles
@@ -176,7 +176,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		s.equal("blob listings", blobs.listings.Load(), int64(1))
 		s.equal("stored files", s.storedFiles(), "again another's")
-		s.equal("pending erasures", must(g.Backlog(ctx)).Erasures, 0)
+		s.equal("pending erasures", must(g.MaintenanceBacklog(ctx)).Erasures, 0)
 		s.equal("remaining rows", rowsWith(sibling.Rows, string(bob.ID)), "")
 		s.equal("remaining rows", rowsWith(sibling.Rows, "Bob Berg"), "")
 		s.equal("pending purges", strings.Count(rowsWith(sibling.Rows, "/purge/"+string(s.alice.ID)), "\n"), 1)
@@ -199,7 +199,7 @@ func TestGateCompletesEraseJobsFromEarlierRelease(t *testing.T) {
 
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "")
-		s.equal("pending erasures", must(s.vault.Gate.Backlog(t.Context())).Erasures, 0)
+		s.equal("pending erasures", must(s.vault.Gate.MaintenanceBacklog(t.Context())).Erasures, 0)
 	})
 }
 
@@ -232,7 +232,7 @@ func TestIntegrityCheckOfLargeVaultReadsInParallel(t *testing.T) {
 			t.Errorf("122 files took %s on the virtual clock, want two rounds of 64", took)
 		}
 		s.equal("damaged files", s.damagedFiles(), "cut:size")
-		passes := must(g.Backlog(ctx)).Passes
+		passes := must(g.MaintenanceBacklog(ctx)).Passes
 		s.equal("items", passes[len(passes)-1].Items, int64(122))
 	})
 }

@@ -233,7 +233,7 @@ func TestEraseFinishesIfRegistryRespondsWithoutValidProof(t *testing.T) {
 	}{
 		"a restore has lost a change":  {gatetest.NewWithRestorableRegistry, loseChange},
 		"the trust file lacks the log": {gatetest.NewForSynctest, loseChange},
-		"a wrong proof":                {gatetest.NewForSynctest, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) }},
+		"a wrong proof":                {gatetest.NewForSynctest, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {

@@ -118,7 +118,7 @@ func TestDestinationGateValidatesMoveAndEnforcesQuota(t *testing.T) {
 
 		// A request is rejected if its path belongs to another folder, or to another holder.
 		s.wantReason(grant.NotYours, errOf(s.move(vault.PlaceRequest{Path: place.Path, Cancel: true})))
-		s.wantReason(grant.NotYours, errOf(s.Passport().SessionAt(s.vault).Move(t.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: from})))
+		s.wantReason(grant.NotYours, errOf(s.NewPassport().SessionAt(s.vault).Move(t.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: from})))
 	})
 }
 
@@ -130,7 +130,7 @@ func TestOnlyHolderCanReadDeletedFile(t *testing.T) {
 		s.noError(s.holder().Delete(ctx, s.path, "a.txt"))
 		id := must(s.holder().Deleted(ctx))[0].ID
 		s.wantReason(vault.WrongScope, errOf(shop.GetDeleted(ctx, id)))
-		s.wantReason(vault.NotFound, errOf(s.Passport().SessionAt(s.vault).GetDeleted(ctx, id)))
+		s.wantReason(vault.NotFound, errOf(s.NewPassport().SessionAt(s.vault).GetDeleted(ctx, id)))
 
 		// The file stays readable after its folder is deleted. The deleted folder itself has no content.
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))

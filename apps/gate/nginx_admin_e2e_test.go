@@ -90,7 +90,7 @@ func TestNginxForwardsOnlySupportedAdminCalls(t *testing.T) {
 	s.noError(json.Unmarshal([]byte(first), &invitation))
 
 	call(409, "/v1/customers/show", `{"id":%q}`, invitation.ID)
-	bob := s.Passport()
+	bob := s.NewPassport()
 	s.equal("strand", must(s.redeem(bob, invitation.Code))[0].ID, "home")
 	s.contains(call(200, "/v1/customers/show", `{"id":%q}`, invitation.ID), string(bob.ID))
 	s.contains(call(200, "/v1/customers/set", `{"passport":%q, "profile":{"plan":"plus"}}`, bob.ID), `"label":"4711","plan":"plus"`)

@@ -95,8 +95,8 @@ func checkPurgeSurvivesRestore(s storeScene) {
 // checkEraseRemovesOrphans checks that an erase removes the erased customer's orphans, and no others.
 func checkEraseRemovesOrphans(s storeScene) {
 	ctx := s.Context()
-	bob := s.Passport()
-	carol := s.Passport()
+	bob := s.NewPassport()
+	carol := s.NewPassport()
 	c := s.vault.Config
 	s.addFolderWithFile(bob, "bob")
 	backup := s.backup(false)
@@ -124,8 +124,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
 
 	// Two orphans remain: the one of unknown origin, and Bob's.
-	bobOrphans := must(g.FindOrphans(ctx, bob.ID))
-	all := must(g.FindOrphans(ctx, ""))
+	bobOrphans := must(g.FindOrphanedData(ctx, bob.ID))
+	all := must(g.FindOrphanedData(ctx, ""))
 	s.equal("orphans of Bob", len(bobOrphans), 1)
 	s.equal("all orphans", len(all), 2)
 	s.equal("the unknown orphan is traceable", all[0].Traceable, false)
@@ -170,6 +170,6 @@ func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
 
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 		s.equal("traces on disk", filesWith(root, "hello"), "")
-		s.errorIs(errOf(s.vault.Gate.FindOrphans(t.Context(), "")), errors.ErrUnsupported)
+		s.errorIs(errOf(s.vault.Gate.FindOrphanedData(t.Context(), "")), errors.ErrUnsupported)
 	})
 }

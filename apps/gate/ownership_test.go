@@ -241,8 +241,8 @@ func TestRestoreSkipsErasedFiles(t *testing.T) {
 		s := onHeartbeatDir(t)
 		ctx := t.Context()
 		g := s.vault.Gate
-		erased := s.Passport()
-		erasing := s.Passport()
+		erased := s.NewPassport()
+		erasing := s.NewPassport()
 		s.addFolderWithFile(erased, "erased")
 		s.addFolderWithFile(erasing, "erasing")
 		for _, name := range []string{"kept", "purged", "removed"} {

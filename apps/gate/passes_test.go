@@ -89,7 +89,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 		s, counter := countedScene(t)
 		passports := []registry.ID{s.alice.ID}
 		for i := range 19 {
-			id := s.Passport().ID
+			id := s.NewPassport().ID
 			s.noError(errOf(s.vault.Gate.AddFolder(t.Context(), id, "mail", fmt.Sprint("accounts/", i))))
 			passports = append(passports, id)
 		}

@@ -136,7 +136,7 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
-		bob := s.Passport()
+		bob := s.NewPassport()
 		s.loseAFile()
 
 		// Bob has no folder. He is still told of the loss, because the rollback may have lost a folder of his. Once he joins as a

@@ -30,7 +30,7 @@ const requestBurstSeconds = 2
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
 	provider   *lookups.Provider
-	issuers    *lookups.Issuers
+	issuers    *lookups.IssuerSelector
 	handlers   *handlers
 	data       *dataHandlers
 	meter      *accounts.UsageMeter

@@ -49,7 +49,7 @@ type rulesScene struct {
 
 func newRulesScene(t *testing.T) *rulesScene {
 	s := &rulesScene{scene: newScene(t, nil)}
-	bob := s.Passport()
+	bob := s.NewPassport()
 	other := s.Provider("https://other.example/")
 	bounded := s.Company(&registry.Bounds{Life: 90, Retention: 90, Frequency: registry.Frequency{N: 4, Per: 30}})
 

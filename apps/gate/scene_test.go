@@ -41,7 +41,7 @@ func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
 	s := &scene{TB: w.T, World: w}
 	s.vault = s.Vault(configure)
 	s.shop = s.Company(nil)
-	s.alice = s.Passport()
+	s.alice = s.NewPassport()
 	s.strand = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
 	s.path = s.strand.Strand.Path
 	return s

@@ -156,7 +156,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		}
 
 		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)
-		ownership.MarkAsCopyIfBehindHeartbeat(t, storeRow.StoreID(), journal, lastHeartbeat)
+		ownership.DetectAndFlagCopiedStore(t, storeRow.StoreID(), journal, lastHeartbeat)
 		t.Get(rows.KeyIdentity, &last)
 		return nil
 	})
@@ -238,7 +238,7 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	if c.Blobs != nil {
 		probes := 0
 		err := c.Blobs.ListFrom(ctx, "", func(name, _ string) error {
-			if (files.NameOwner{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
+			if (files.StorageOwner{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
 				sign = "the bucket or the files directory has this gate's files"
 			}
 			probes++

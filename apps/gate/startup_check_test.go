@@ -221,7 +221,7 @@ func checkUpstreamDataLoss(s *scene) {
 		s.holder().Delete(ctx, s.path, "a.txt"),
 		s.holder().Put(ctx, next.Path, "b", textUpload("b")),
 		s.holder().DeletePlace(ctx, next.ID, next.Path),
-		errOf(s.vault.Gate.FindOrphans(ctx, "")),
+		errOf(s.vault.Gate.FindOrphanedData(ctx, "")),
 	} {
 		s.wantReason(vault.UpstreamFailed, err)
 	}
@@ -248,7 +248,7 @@ func checkAcceptLoss(s storeScene) {
 	c = s.configWith(noStores)
 	c.AcceptLoss = s.Now()
 	s.start(c)
-	s.Passport().AddStrand(s.vault, "his", registry.Granted)
+	s.NewPassport().AddStrand(s.vault, "his", registry.Granted)
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	// Go back to the first stores, which lack the file b. The time in between is reported as lost.

@@ -169,7 +169,7 @@ var states = []struct {
 	{"provider's country away for 10 minutes", down(provider, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, folder: unreachable}},
 	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{folder: unreachable})},
-	{"holder's country lies", func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) }, allButRevoking(grant.Unverifiable)},
+	{"holder's country lies", func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) }, allButRevoking(grant.Unverifiable)},
 	{"country suspended", func(s *scene) { s.vault.Config.Trust.(*suspendable).suspended.Store(true) },
 		allButRevoking(grant.CountrySuspended)},
 	{"a restart while all countries are away", func(s *scene) {
@@ -338,8 +338,8 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 		s.vault.Config.LimitLoopback = true
 		s.vault.Config.Limits.LookupsPerSecond = 1e-6
 		s.vault.SetHandler(s.vault.StartAnotherGate())
-		must(s.Passport().SessionAt(s.vault).Token(ctx))
-		stranger := s.Passport()
+		must(s.NewPassport().SessionAt(s.vault).Token(ctx))
+		stranger := s.NewPassport()
 		s.wantReason(vault.RateLimited, errOf(stranger.SessionAt(s.vault).Token(ctx)))
 		s.equal("registry lookups", s.LookupCount(stranger.ID), 0)
 

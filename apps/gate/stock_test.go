@@ -22,7 +22,7 @@ func TestGrantWithHighSSignatureIsNormalisedToLowS(t *testing.T) {
 		s.alice.Update()
 		s.ExpireCaches()
 		g := must(s.DraftGrant(s.vault, s.shop, s.path).Sign(signer))
-		high := testkit.WithHighSSignature(must(jws.Parse([]byte(g.Text()), len(g.Text()))))
+		high := testkit.EncodeWithHighSSignature(must(jws.Parse([]byte(g.Text()), len(g.Text()))))
 
 		answer, body := s.send(s.holder(), "POST", vault.PathGrants, high, "Content-Type", "application/jwt")
 		s.equal("status of the deposit, with "+body, answer.StatusCode, http.StatusCreated)
@@ -46,7 +46,7 @@ func TestPercentEncodedSlashesAreTreatedAsPathSeparators(t *testing.T) {
 		_, listing := s.send(shop, "GET", folder+"%2Fx/", "")
 		s.equal("the listing has the file", strings.Contains(listing, "b.txt"), true)
 
-		bob := s.Passport()
+		bob := s.NewPassport()
 		bobs := url.PathEscape(bob.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path)
 		answer, _ = s.send(bob.SessionAt(s.vault), "PUT", bobs+"%2Fb.txt", "his")
 		s.equal("status of Bob's write", answer.StatusCode, http.StatusCreated)

@@ -84,7 +84,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 // as copied. The check then erases that customer.
 func checkMoveAndErasure(s *scene) {
 	ctx := s.Context()
-	bob := s.Passport()
+	bob := s.NewPassport()
 	holder := bob.SessionAt(s.vault)
 	path := must(holder.Place(ctx, "moving", "")).Path
 	names := []string{"not copied", "a.txt", "2026/März 5%20.txt"}

@@ -20,7 +20,7 @@ const smallFile = 16 << 10
 // transfer is the http.ResponseWriter through which a file or a listing is sent to a client.
 //
 // A company's read must leave a signed receipt, so transfer holds back a successful response until its begin function has stored
-// that receipt. Between chunks it rechecks the access (RunDueChecks), and stops if the grant was revoked. It turns every error
+// that receipt. Between chunks it rechecks the access (CheckAccessIfDue), and stops if the grant was revoked. It turns every error
 // status into a Go error, so that the router responds in the gate's own error format.
 type transfer struct {
 	*call                                // the request, the real ResponseWriter w, and the status and number of bytes sent so far
@@ -45,7 +45,7 @@ func (t *transfer) WriteHeader(status int) {
 	// 412 and 416 reveal a file's time and size, so they need a receipt too.
 	reveals := success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
 	if reveals && t.begin != nil {
-		t.err = t.RunDueChecks(t.renew)
+		t.err = t.CheckAccessIfDue(t.renew)
 		if t.err == nil {
 			t.err = t.begin()
 		}
@@ -66,7 +66,7 @@ var revalidate = []string{"private, no-cache"}
 func (t *transfer) mayWrite() bool {
 	t.WriteHeader(http.StatusOK)
 	if t.err == nil {
-		t.err = t.RunDueChecks(t.renew)
+		t.err = t.CheckAccessIfDue(t.renew)
 	}
 	return t.err == nil
 }

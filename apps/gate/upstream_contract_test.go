@@ -513,7 +513,7 @@ func TestGateServesFilesIfUpstreamCannotListFolders(t *testing.T) {
 		s.contains(err.Error(), s.path+"/, because the upstream lists no folders")
 
 		// The folder cannot be assigned to another customer until the provider confirms that its files are deleted.
-		bob := s.Passport().ID
+		bob := s.NewPassport().ID
 		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path)))
 		must(customers.ConfirmFoldersDeleted(t.Context(), s.alice.ID))
 		must(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path))

@@ -77,7 +77,7 @@ func TestMoveCannotFinishWhileUncopiedFilesRemain(t *testing.T) {
 		end := func(as *vault.Session, copied vault.Copied, names ...string) error {
 			return as.DeleteMoved(ctx, "purchases", s.path, names, copied)
 		}
-		s.wantReason(grant.NotYours, end(s.Passport().SessionAt(s.vault), vault.CopiedAll, "a.txt"))
+		s.wantReason(grant.NotYours, end(s.NewPassport().SessionAt(s.vault), vault.CopiedAll, "a.txt"))
 		for _, name := range []string{"2026/", "../other", ""} {
 			s.wantReason(vault.Invalid, end(s.holder(), vault.CopiedAll, name))
 		}
@@ -102,7 +102,7 @@ func TestFolderWithLeftoverFilesCannotBeUnassigned(t *testing.T) {
 		must(s.moveAway())
 
 		s.errorIs(s.vault.Gate.UnassignFolder(t.Context(), s.path), vault.Conflict)
-		_, err := s.vault.Gate.AddFolder(t.Context(), s.Passport().ID, "purchases", s.path)
+		_, err := s.vault.Gate.AddFolder(t.Context(), s.NewPassport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 	})
 }
@@ -120,8 +120,8 @@ func TestRollbackDoesNotReleaseFolderWithLeftoverFiles(t *testing.T) {
 
 		s.AdvanceClock(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.RunMaintenance(ctx))
-		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.FindOrphans(ctx, ""))), "[]")
-		_, err := s.vault.Gate.AddFolder(ctx, s.Passport().ID, "purchases", s.path)
+		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.FindOrphanedData(ctx, ""))), "[]")
+		_, err := s.vault.Gate.AddFolder(ctx, s.NewPassport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 		s.equal("files", server.count("/"), 1)
 

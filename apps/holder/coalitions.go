@@ -25,11 +25,11 @@ type Coalitions struct {
 	revocations *GrantRevoker
 	vaults      *Vaults
 	edits       *StrandEditor
-	consent     *Consent
+	consent     *GrantIssuer
 }
 
 // Fetch fetches and verifies the offer and the questions of a coalition.
-func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coalition, error) {
+func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.CoalitionClient, error) {
 	company, err := co.parties.party(ctx, id)
 	if err != nil {
 		return nil, err
@@ -43,17 +43,17 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 
 // SubmitAnswer writes the holder's answer to the strand reserved for this coalition. After confirmation, it grants the coalition
 // access to that strand. If the grant already exists, only the answer changes. The provider and invitation arguments are as in
-// Vaults.Add.
-func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a compare.Answer, provider registry.ID,
+// Vaults.AddStrand.
+func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.CoalitionClient, a compare.Answer, provider registry.ID,
 	invitation string) (*Grant, error) {
-	want := registry.Strand{ID: c.Questions.StrandID(c.ID), Provider: provider, Visibility: registry.Granted,
+	want := registry.Strand{ID: c.Questions.AnswerStrandID(c.ID), Provider: provider, Visibility: registry.Granted,
 		Class: c.Offer.Class}
 	old, missing := co.record.strand(want.ID)
 	want.Provider = cmp.Or(old.Strand.Provider, provider)
 
 	var err error
 	if missing != nil {
-		_, err = co.vaults.Add(ctx, want, invitation)
+		_, err = co.vaults.AddStrand(ctx, want, invitation)
 	} else {
 		_, err = co.edits.Edit(ctx, want.ID, func(s *registry.Strand) { s.Class = want.Class })
 	}
@@ -80,7 +80,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a 
 		return given, err
 	}
 
-	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", LinkChoices{})
+	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", IdentityLinkChoices{})
 	if err == nil && answer.Grant == nil {
 		co.device.say("%v", advice.ComparisonAnswerUnshared.Wrap(errors.New("your comparison answer stays in your vault, "+
 			"but the coalition cannot read it, because you did not approve the grant")))
@@ -91,7 +91,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a 
 
 // usableGrant returns the live grant that lets the coalition count the holder's answer, or nil. It revokes the coalition's other
 // grants on the strand, which either cover other questions or contain an expired identity link.
-func (co *Coalitions) usableGrant(ctx context.Context, c *compare.Coalition, strand registry.Strand) (found *Grant, _ error) {
+func (co *Coalitions) usableGrant(ctx context.Context, c *compare.CoalitionClient, strand registry.Strand) (found *Grant, _ error) {
 	grants, err := co.grants.at(ctx, strand.Provider)
 	if err != nil {
 		return nil, err
@@ -112,8 +112,8 @@ func (co *Coalitions) usableGrant(ctx context.Context, c *compare.Coalition, str
 
 // ReadAnswer returns the holder's answer, and whether the coalition may read it. The answer is nil if the holder has not answered
 // these questions.
-func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.Coalition) (_ compare.Answer, counts bool, _ error) {
-	d, missing := co.record.strand(c.Questions.StrandID(c.ID))
+func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.CoalitionClient) (_ compare.Answer, counts bool, _ error) {
+	d, missing := co.record.strand(c.Questions.AnswerStrandID(c.ID))
 	if missing != nil {
 		return nil, false, nil
 	}
@@ -149,7 +149,7 @@ func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.Coalition) (_ c
 func (co *Coalitions) WithdrawAnswers(ctx context.Context, coalition registry.ID) error {
 	var err error = registry.Errorf(registry.NotFound, "you have given no comparison answer to %s", coalition)
 	for _, d := range co.record.strands() {
-		if compare.IsStrandID(d.Strand.ID, coalition) {
+		if compare.IsAnswerStrandID(d.Strand.ID, coalition) {
 			if err = co.vaults.Remove(ctx, d.Strand.ID); err != nil {
 				break
 			}

@@ -167,7 +167,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 }
 
 func (ds *deposits) send(ctx context.Context, g *Grant) error {
-	note := depositNote{walletdir.Version, g.Text, ds.device.Wallet.Now().UTC()}
+	note := depositNote{walletdir.FileFormatVersion, g.Text, ds.device.Wallet.Now().UTC()}
 	if err := walletdir.Write(ds.path(string(g.Name)+".json"), note); err != nil {
 		ds.device.say("WARNING: grant %s was not saved on this machine: %v", g.Name, err)
 	}

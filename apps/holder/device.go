@@ -43,7 +43,7 @@ type Device struct {
 	Interactive bool
 
 	// Preview shows what an operation changes. It returns ErrPromptDeclined if it prompts and the user declines.
-	Preview func(walletdir.Effects) error
+	Preview func(walletdir.OperationEffects) error
 
 	// ReadKey reads a key file, which may be protected by a passphrase.
 	ReadKey func(path string) (jws.PrivateKey, error)
@@ -75,7 +75,7 @@ type Passport struct {
 	Vaults      *Vaults
 	Trash       *Trash
 	Links       *IdentityLinks
-	Consent     *Consent
+	Consent     *GrantIssuer
 	Successors  *GrantReplacer
 	Edits       *StrandEditor
 	Moves       *StrandMover
@@ -127,7 +127,7 @@ func newPassport(rec *record) *Passport {
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{dev, rec, gs, p.Vaults}
 	p.Links = &IdentityLinks{dev, rec, orgs, p.Vaults}
-	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults, &deposits{dev, store, p.Grants, p.Revocations}}
+	p.Consent = &GrantIssuer{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults, &deposits{dev, store, p.Grants, p.Revocations}}
 	p.Successors = &GrantReplacer{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
 	p.Edits = &StrandEditor{dev, rec, p.Grants, p.Vaults, p.Successors}
 	p.Moves = &StrandMover{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}

@@ -171,7 +171,7 @@ func (ex *Exporter) write(ctx context.Context, e *export, sources []source) (*Ex
 	last := note.Last
 	hidesWholeCopy := last != nil && last.Whole && last.File != made.File
 	if made.Whole || !hidesWholeCopy {
-		note.V = walletdir.Version
+		note.V = walletdir.FileFormatVersion
 		note.Last = made
 		if err := walletdir.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
 			ex.device.say("WARNING: the wallet could not record that this copy was exported: %v", err)

@@ -49,7 +49,7 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 		defer older.Close()
 
 		deleted := ex.deletedSince(ctx, older.Made, &e.Index)
-		lack = written.LossComparedTo(older, deleted)
+		lack = written.FindMissingData(older, deleted)
 		incomplete := e.optional && e.gaps != nil
 		switch {
 		case incomplete && lack.What != "" && older.Contains(ctx, written):

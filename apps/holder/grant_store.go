@@ -111,7 +111,7 @@ func (st *grantStore) open() error {
 
 		path := walletdir.Path(st.device.Wallet.Dir, "grants", entry.Name())
 		var file grantFile[endings]
-		if err := walletdir.ReadStreaming(path, &file, &file.V); err != nil {
+		if err := walletdir.ReadJSONStreaming(path, &file, &file.V); err != nil {
 			return err
 		}
 		g, err := st.parse(file.Grant)
@@ -205,7 +205,7 @@ func (st *grantStore) write(g *Grant) error {
 		return err
 	}
 
-	file := grantFile[[]string]{V: walletdir.Version, Grant: g.Text, Dropped: g.dropped, Revoking: g.unsettled(), Asked: g.asked}
+	file := grantFile[[]string]{V: walletdir.FileFormatVersion, Grant: g.Text, Dropped: g.dropped, Revoking: g.unsettled(), Asked: g.asked}
 	for note := range st.renewalsInFlight(g) {
 		file.Renewals = append(file.Renewals, note)
 	}

@@ -46,7 +46,7 @@ func SummarizeGrants(grants []*Grant) (lines []string) {
 }
 
 // existingGrantLines lists a company's existing grants, for the prompt about a new grant at this provider.
-func (cs *Consent) existingGrantLines(ctx context.Context, company, provider registry.ID) []string {
+func (cs *GrantIssuer) existingGrantLines(ctx context.Context, company, provider registry.ID) []string {
 	if !cs.grants.listed[provider] {
 		_ = cs.grants.merge(ctx, provider) // if the vault is failing, the upload of the new grant reports it later
 	}

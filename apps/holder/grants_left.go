@@ -42,7 +42,7 @@ func (fp *formerFolders) open() error {
 	}
 	fp.left = slices.DeleteFunc(slices.Clone(file.Places), fp.record.has)
 	if len(fp.left) < len(file.Places) {
-		return walletdir.Write(fp.path(), leftFile{walletdir.Version, fp.left})
+		return walletdir.Write(fp.path(), leftFile{walletdir.FileFormatVersion, fp.left})
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func (fp *formerFolders) leave(s registry.Strand) error {
 		return err
 	}
 	fp.left = append(fp.left, s)
-	return walletdir.Write(fp.path(), leftFile{walletdir.Version, fp.left})
+	return walletdir.Write(fp.path(), leftFile{walletdir.FileFormatVersion, fp.left})
 }
 
 // toEnd reports whether this device must end a grant because the device has moved the grant's strands to another vault.

@@ -135,7 +135,7 @@ func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVaultOp
 	d, err := ls.record.strand(LinksStrand)
 	switch {
 	case err != nil:
-		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
+		_, err = ls.vaults.AddStrand(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
 			at.Invitation)
 	case len(d.Strand.Class) > 0:
 		err = advice.LinkStrandHasClass.Wrap(invalid("your strand %s has a data class, "+

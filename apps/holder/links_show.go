@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// LinkChoices holds the choices that the holder made in advance about the identity links that a company requests.
-type LinkChoices struct {
+// IdentityLinkChoices holds the choices that the holder made in advance about the identity links that a company requests.
+type IdentityLinkChoices struct {
 	Links  []string // names of the links to use; default: for each kind, the link that expires last
 	Claims []string // the optional claims that the holder agrees to disclose
 	Ask    bool     // prompt for each remaining optional claim
@@ -22,7 +22,7 @@ type LinkChoices struct {
 
 // show returns the attestations that a request asks for. Each discloses only the required claims and the optional
 // claims that the holder agreed to.
-func (ls *IdentityLinks) show(ctx context.Context, asked []grant.LinkAsk, showing LinkChoices) (texts []string, err error) {
+func (ls *IdentityLinks) show(ctx context.Context, asked []grant.LinkAsk, showing IdentityLinkChoices) (texts []string, err error) {
 	for _, claim := range showing.Claims {
 		asks := func(l grant.LinkAsk) bool {
 			return slices.Contains(l.Optional, claim) || slices.Contains(l.Claims, claim)
@@ -60,7 +60,7 @@ func (ls *IdentityLinks) show(ctx context.Context, asked []grant.LinkAsk, showin
 	return texts, nil
 }
 
-func (showing LinkChoices) choose(kept []*IdentityLink, want grant.LinkAsk) (*IdentityLink, error) {
+func (showing IdentityLinkChoices) choose(kept []*IdentityLink, want grant.LinkAsk) (*IdentityLink, error) {
 	kept = slices.DeleteFunc(slices.Clone(kept), func(l *IdentityLink) bool { return l.Kind != want.Kind })
 	named := func(l *IdentityLink) bool { return slices.ContainsFunc(showing.Links, l.is) }
 
@@ -83,7 +83,7 @@ func (showing LinkChoices) choose(kept []*IdentityLink, want grant.LinkAsk) (*Id
 		"the request asks for an identity link of the kind %s, and you have none that matches%s", want.Kind, why))
 }
 
-func (ls *IdentityLinks) agreedClaims(l *IdentityLink, want grant.LinkAsk, showing LinkChoices) (claims []string, err error) {
+func (ls *IdentityLinks) agreedClaims(l *IdentityLink, want grant.LinkAsk, showing IdentityLinkChoices) (claims []string, err error) {
 	claims = slices.Clone(want.Claims)
 	for _, claim := range want.Optional {
 		one := l.Attested

@@ -33,7 +33,7 @@ func afterFirstCopy(t *testing.T, test func(m moveFixture)) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewForSynctest(t)
 		gate := w.Vault(nil)
-		session := w.Passport().SessionAt(gate)
+		session := w.NewPassport().SessionAt(gate)
 		newFolder := func(name string) folder {
 			place := rogue.Must(session.Place(t.Context(), name, ""))
 			return folder{Session: session, strand: name, path: place.Path, vault: name}

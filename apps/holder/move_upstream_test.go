@@ -151,7 +151,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	behind := rogue.Must(upstream.New(memnet.Serve(t, server).URL, upstream.Options{Transport: memnet.Transport()}))
 	old := w.Vault(func(c *gate.Config) { c.Upstream = behind })
 	next := w.Vault(nil)
-	anna := w.Passport()
+	anna := w.NewPassport()
 	from := registry.Strand{ID: "purchases", Provider: old.ID}
 	from.Path = rogue.Must(old.Gate.AddFolder(ctx, anna.ID, from.ID, oldFolder)).Path
 	to := registry.Strand{ID: from.ID, Provider: next.ID, Path: rogue.Must(anna.SessionAt(next).Place(ctx, from.ID, "")).Path}
@@ -181,7 +181,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	// A month later, the gate purges the folder's database row.
 	w.AdvanceClock(30 * 24 * time.Hour)
 	rogue.Must(0, old.Gate.RunMaintenance(ctx))
-	bob := w.Passport().ID
+	bob := w.NewPassport().ID
 	for _, overlapping := range []string{oldFolder, "accounts", oldFolder + "/2025"} {
 		if _, err := old.Gate.AddFolder(ctx, bob, "purchases", overlapping); !errors.Is(err, vault.Conflict) {
 			t.Errorf("giving %s to another customer: got %v, want %v", overlapping, err, vault.Conflict)

@@ -46,7 +46,7 @@ type UndoableChange struct {
 	Op      registry.OpID
 	Time    time.Time
 	Words   string
-	Effects walletdir.Effects
+	Effects walletdir.OperationEffects
 }
 
 // RecoverResult is the result of Recover.

@@ -61,7 +61,7 @@ func (su *GrantReplacer) send(ctx context.Context, old, g *Grant) (*Grant, error
 	}
 
 	before := old.renewals
-	old.renewals = append(slices.Clone(before), depositNote{walletdir.Version, g.Text, su.device.Wallet.Now().UTC()})
+	old.renewals = append(slices.Clone(before), depositNote{walletdir.FileFormatVersion, g.Text, su.device.Wallet.Now().UTC()})
 	su.store.keep(old)
 
 	err := su.grants.send(ctx, g)

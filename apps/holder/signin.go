@@ -19,7 +19,7 @@ const samePassport = "They learn your passport's identifier. " +
 // covering returns the best live grant that covers a sign-in request, if any. It prefers a grant that needs no new
 // decision (see decided), and then the latest expiry. It fails if the only candidates are at unreachable vaults,
 // because a new grant could then be a duplicate.
-func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant.Party) (_ *Grant, found bool, _ error) {
+func (cs *GrantIssuer) covering(ctx context.Context, r *grant.Request, company grant.Party) (_ *Grant, found bool, _ error) {
 	if !r.SignIn || r.SignInAlone() {
 		return nil, false, nil
 	}
@@ -52,7 +52,7 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 
 // covers reports whether g covers a sign-in request, by the wallet's rules in FORMAT.md, "Sign-in". The caller checks
 // the company and the status.
-func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
+func (cs *GrantIssuer) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 	now := cs.device.now()
 	asked := func(class string) bool { return slices.Contains(ask.Class, class) }
 	gives := func(d registry.Disclosure) bool {
@@ -74,7 +74,7 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 
 // emptyStrand returns a new, empty strand for a sign-in when the holder has none of the requested data. It does not add
 // the strand to the passport.
-func (cs *Consent) emptyStrand(ask grant.Ask) registry.Strand {
+func (cs *GrantIssuer) emptyStrand(ask grant.Ask) registry.Strand {
 	s := registry.Strand{Provider: cs.record.providers()[0], Visibility: registry.Granted, Class: ask.Class[:1]}
 	name := strings.ToLower(strings.TrimPrefix(s.Class[0], dpv.PersonalDataPrefix))
 	taken := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID } // includes past strands, whose files may remain
@@ -87,7 +87,7 @@ func (cs *Consent) emptyStrand(ask grant.Ask) registry.Strand {
 
 // confirmSignIn prompts the holder, and signs in without a new grant. g is the grant that covers the request, or nil if
 // the request asks for no data.
-func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (ConsentResponse, error) {
+func (cs *GrantIssuer) confirmSignIn(r *grant.Request, company string, g *Grant) (ConsentResponse, error) {
 	lines := []string{company + " asks you to sign in.", samePassport}
 	if g == nil {
 		lines = append(lines, "They get none of your files by this.")
@@ -102,7 +102,7 @@ func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (Co
 }
 
 // signIn returns the response that signs the holder in. g is the grant that covers the request, or nil.
-func (cs *Consent) signIn(r *grant.Request, g *Grant) (ConsentResponse, error) {
+func (cs *GrantIssuer) signIn(r *grant.Request, g *Grant) (ConsentResponse, error) {
 	by, err := cs.record.signer(cs.record.keys.grant, registry.UseGrant)
 	if err != nil {
 		return ConsentResponse{}, err

@@ -9,7 +9,7 @@ import (
 )
 
 // originalGrant returns the grant that the holder originally approved: g itself, or its earliest known predecessor.
-func (cs *Consent) originalGrant(g *Grant) *Grant {
+func (cs *GrantIssuer) originalGrant(g *Grant) *Grant {
 	for cs.store.byName[g.Replaces] != nil {
 		g = cs.store.byName[g.Replaces]
 	}
@@ -18,18 +18,18 @@ func (cs *Consent) originalGrant(g *Grant) *Grant {
 
 // decided reports whether the holder, by approving g, has already decided on everything in ask. That is so if ask adds no strands
 // and no earlier months (FORMAT.md, "Sign-in").
-func (cs *Consent) decided(g *Grant, ask grant.Ask) bool {
+func (cs *GrantIssuer) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
 
 // asksEarlier reports whether ask starts at an earlier month than the request for which the holder approved g.
-func (cs *Consent) asksEarlier(g *Grant, ask grant.Ask) bool {
+func (cs *GrantIssuer) asksEarlier(g *Grant, ask grant.Ask) bool {
 	asked := cs.originalGrant(g).asked
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
 }
 
 // added returns the requested strands, at any vault, with a data class that the holder did not have when approving g.
-func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
+func (cs *GrantIssuer) added(g *Grant, ask grant.Ask) []registry.Strand {
 	var decided []string
 	for _, d := range cs.record.strandsAt(cs.originalGrant(g).grant.Iat) {
 		decided = append(decided, d.Strand.Class...)
@@ -42,7 +42,7 @@ func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
 }
 
 // fitting returns the current strands that ask covers and for which test returns true.
-func (cs *Consent) fitting(ask grant.Ask, test func(registry.Strand) bool) (strands []registry.Strand) {
+func (cs *GrantIssuer) fitting(ask grant.Ask, test func(registry.Strand) bool) (strands []registry.Strand) {
 	for _, d := range cs.record.strands() {
 		if ask.Covers(d.Strand.Class) && test(d.Strand) {
 			strands = append(strands, d.Strand)
@@ -54,7 +54,7 @@ func (cs *Consent) fitting(ask grant.Ask, test func(registry.Strand) bool) (stra
 // propose returns the default strands and first month for a sign-in's new grant. It excludes the strands and months that the
 // holder excluded in the last approval. The "covering" argument is nil, or a grant that covers the request but needs a new
 // decision.
-func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, since string) {
+func (cs *GrantIssuer) propose(r *grant.Request, covering *Grant) (names []string, since string) {
 	all := cs.fitting(r.Ask, func(registry.Strand) bool { return true })
 	last := covering
 	if last == nil {
@@ -100,7 +100,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 
 // lastGrant returns the newest grant that has not ended and has the request's company and purpose, or nil. It ignores
 // grants that have only identity links.
-func (cs *Consent) lastGrant(r *grant.Request) (last *Grant) {
+func (cs *GrantIssuer) lastGrant(r *grant.Request) (last *Grant) {
 	for _, g := range cs.store.list {
 		samePurpose := g.Grantee == r.Company && g.grant.Purpose == r.Purpose
 		if !samePurpose || g.grant.LinksAlone() || g.Ended() {

@@ -22,7 +22,7 @@ type GrantReplacer struct {
 	grants      *Grants
 	revocations *GrantRevoker
 	links       *IdentityLinks
-	consent     *Consent
+	consent     *GrantIssuer
 }
 
 // Renew replaces a grant with a successor that starts now, if the holder confirms. A life of 0 means the original

@@ -47,7 +47,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	if err := tr.confirmReplacing(ctx, here, chosen[0]); err != nil {
 		return nil, err
 	}
-	note = undeleteNote{V: walletdir.Version, Version: chosen[0]}
+	note = undeleteNote{V: walletdir.FileFormatVersion, Version: chosen[0]}
 	if note.Version.SHA256 == "" {
 		now, err := here.stat(ctx, note.Version.Name)
 		if err != nil {

@@ -30,8 +30,8 @@ const (
 	retryAfter = 30 * time.Second // retry delay after a country's companies could not be listed
 )
 
-// Source is where a Collector finds companies. Its methods are called concurrently.
-type Source interface {
+// CompanySource is where a Collector finds companies. Its methods are called concurrently.
+type CompanySource interface {
 	// Countries returns the countries that are currently trusted.
 	Countries(context.Context) []registry.Country
 
@@ -47,7 +47,7 @@ type Source interface {
 
 // Collector periodically fetches and caches the valid offers of all accredited companies. It is safe for concurrent use.
 type Collector struct {
-	source  Source
+	source  CompanySource
 	refresh time.Duration
 	log     *slog.Logger
 	changed chan struct{}
@@ -69,7 +69,7 @@ type held struct {
 }
 
 // NewCollector returns a Collector that fetches each company's offers once per refresh interval. It does no I/O.
-func NewCollector(s Source, refresh time.Duration, metrics prometheus.Registerer, log *slog.Logger) *Collector {
+func NewCollector(s CompanySource, refresh time.Duration, metrics prometheus.Registerer, log *slog.Logger) *Collector {
 	c := &Collector{source: s, refresh: refresh, log: log, changed: make(chan struct{}, 1),
 		held: map[registry.ID]*held{}, busy: map[registry.ID]bool{},
 		fetches: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_offer_fetches_total",
@@ -221,7 +221,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 
 	h := &held{fetched: time.Now(),
 		Company: Company{ID: id, Record: proved.Record, Organisation: *proved.Organisation, AccreditedUses: party.Uses}}
-	file, err := Fetch(ctx, c.source.Transport(ctx), party.Record.Domain)
+	file, err := FetchOffersFile(ctx, c.source.Transport(ctx), party.Record.Domain)
 	if err != nil {
 		c.log.Debug("a company gives no offers", "error", err)
 	}

@@ -69,7 +69,7 @@ type readFunc func([]byte) (int, error)
 
 func (f readFunc) Read(p []byte) (int, error) { return f(p) }
 
-// fakeCountry is an in-memory Source: one country's registry and its companies' domains. It runs on synctest's clock.
+// fakeCountry is an in-memory CompanySource: one country's registry and its companies' domains. It runs on synctest's clock.
 type fakeCountry struct {
 	mu        sync.Mutex
 	domains   []string // in the order in which the country lists them

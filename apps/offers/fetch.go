@@ -13,9 +13,9 @@ import (
 // FetchTimeout limits the time to fetch one company's offers, including the response body.
 const FetchTimeout = 10 * time.Second
 
-// Fetch downloads the offers file from a company's accredited domain. Pass the result to grant.CheckOffers. The company chooses
+// FetchOffersFile downloads the offers file from a company's accredited domain. Pass the result to grant.CheckOffers. The company chooses
 // the address, so transport must guard against SSRF (see package fetch). Fetch returns the same errors as DownloadFile.
-func Fetch(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
+func FetchOffersFile(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
 	return DownloadFile(ctx, transport, grant.OffersURL(domain), grant.MaxOfferFile)

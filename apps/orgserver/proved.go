@@ -24,12 +24,12 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// OpenWhenKeyVerified wraps an Opener so that it runs only once the organisation's verified record lists the server's signing
+// WithKeyVerification wraps an Opener so that it runs only once the organisation's verified record lists the server's signing
 // key. Until then, requests get status 503.
 //
 // The wrapper also sets Server.Resolver and counts public requests. A positive "rate" limits each client address to that many
 // requests per second. From the wrapped Opener's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and Describe.
-func OpenWhenKeyVerified(open Opener, rate float64) Opener {
+func WithKeyVerification(open Opener, rate float64) Opener {
 	return (&proved{openRole: open, rate: rate}).open
 }
 
@@ -74,7 +74,7 @@ func (s *Server) NewOutageTolerantResolver(maxStale time.Duration) *resolver.Res
 	options := s.resolving
 	options.MaxStale = maxStale
 	r := resolver.New(s.Registries.Trust, options)
-	s.traffic.Add(r.Stats)
+	s.traffic.AddSource(r.Stats)
 	return r
 }
 

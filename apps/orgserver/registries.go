@@ -51,8 +51,8 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 	fetchLog := telemetry.NewFetchLogger(log, r.cache, metrics)
 	r.Options.Cache = r.cache
 	r.Options.OnFetch = func(c registry.Country, e *resolver.Error) {
-		r.File.Observe(c, e)
-		fetchLog.Observe(c, e)
+		r.File.ObserveFetch(c, e)
+		fetchLog.ObserveFetch(c, e)
 	}
 	return nil
 }
@@ -62,7 +62,7 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 func (r *TrustedRegistries) checks(fault readiness.Level) readiness.List {
 	list := readiness.List{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
-		readiness.Warn.CheckFromMessages("trust", r.File.Warnings()...),
+		readiness.Warn.NewCheckFromMessages("trust", r.File.Warnings()...),
 	}
 	return append(list, zonewatch.ReadinessChecks(r.zone, time.Now())...)
 }

@@ -1,7 +1,7 @@
 // Package orgserver extends server.HTTP with the features that all organisations' servers share: a signing key, trusted
 // registries, an admin socket, a private monitoring address, and the well-known file that proves domain ownership.
 //
-// Start reading at [Server.Open]. A server that cannot work until its record lists its signing key uses [OpenWhenKeyVerified].
+// Start reading at [Server.Open]. A server that cannot work until its record lists its signing key uses [WithKeyVerification].
 package orgserver
 
 import (
@@ -27,7 +27,7 @@ const pathDomain = "/.well-known/dcann-organisation"
 // Server is an HTTP server that an organisation runs. Set its exported fields, then call Open.
 type Server struct {
 	*server.HTTP
-	Signer     grant.Signer // KeyID is empty unless the settings or OpenWhenKeyVerified set it
+	Signer     grant.Signer // KeyID is empty unless the settings or WithKeyVerification set it
 	Registries *TrustedRegistries
 	Clients    *limit.ClientIdentifier
 
@@ -36,13 +36,13 @@ type Server struct {
 	AdminSocket    string // the path of the admin socket, or ""
 	MonitorAddress string // the monitoring address as host:port, or ""
 
-	Resolver  *resolver.Resolver          // set by OpenWhenKeyVerified; caches passports only in memory
+	Resolver  *resolver.Resolver          // set by WithKeyVerification; caches passports only in memory
 	resolving resolver.Options            // the options that Resolver was created with
 	traffic   *telemetry.TransportMetrics // measures the traffic of Resolver and of each outage-tolerant resolver
 }
 
 // AppHooks holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
-// Describe is optional only with OpenWhenKeyVerified.
+// Describe is optional only with WithKeyVerification.
 type AppHooks struct {
 	server.Parts
 	Admin http.Handler // serves the admin socket: see package adminrpc

@@ -26,14 +26,14 @@ const (
 	maxBytes = 64 << 10
 )
 
-// PlainVaultFile holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it is a JSON
+// UnstructuredFile holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it is a JSON
 // object of amounts in euros, such as {"shoes":38}.
-type PlainVaultFile struct {
+type UnstructuredFile struct {
 	Name string
 	Text []byte
 }
 
-func readFiles(ctx context.Context, access *company.Access) (files []PlainVaultFile, _ error) {
+func readFiles(ctx context.Context, access *company.Access) (files []UnstructuredFile, _ error) {
 	for _, location := range access.Locations() {
 		items, err := access.Files(ctx, location)
 		if err != nil {
@@ -47,7 +47,7 @@ func readFiles(ctx context.Context, access *company.Access) (files []PlainVaultF
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, PlainVaultFile{item.Name, text})
+			files = append(files, UnstructuredFile{item.Name, text})
 		}
 	}
 	return files, nil

@@ -27,10 +27,10 @@ type Page struct {
 	Hint string // how to import purchases; shown if there are none yet and the grant would cover them
 
 	Purchases  []Purchase
-	Since      string           // the first month granted; empty if the grant covers all months
-	Own        int              // how many of Purchases the shop has signed
-	Incomplete bool             // some records, or whole record files, were left out
-	Files      []PlainVaultFile // set only if the grant names no shapes
+	Since      string             // the first month granted; empty if the grant covers all months
+	Own        int                // how many of Purchases the shop has signed
+	Incomplete bool               // some records, or whole record files, were left out
+	Files      []UnstructuredFile // set only if the grant names no shapes
 
 	Number, Attestor string // the customer's mobile number, and its attestor's name; empty on other pages
 
@@ -175,8 +175,8 @@ var pageText string
 
 var pageTemplate = template.Must(template.New("page").Parse(pageText))
 
-// ShowHTML writes a page for a browser. Package html/template escapes the vault's data, so it cannot inject markup.
-func ShowHTML(w http.ResponseWriter, _ *http.Request, p Page) {
+// WriteHTML writes a page for a browser. Package html/template escapes the vault's data, so it cannot inject markup.
+func WriteHTML(w http.ResponseWriter, _ *http.Request, p Page) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'")
 	w.WriteHeader(p.Status())

@@ -33,7 +33,7 @@ func newCustomer(t *testing.T) *customer {
 	w := gatetest.New(t)
 	v := w.Vault(nil)
 	org := w.Company(nil)
-	alice := w.Passport()
+	alice := w.NewPassport()
 	r := w.Resolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 
@@ -54,7 +54,7 @@ func newCustomer(t *testing.T) *customer {
 
 	c := company.New(org.Signer, r, company.Options{})
 	t.Cleanup(func() { c.Close() })
-	s := &Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c, Resolver: r, Show: ShowHTML}
+	s := &Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c, Resolver: r, Show: WriteHTML}
 	approve := func(request *grant.Request) *grant.Grant {
 		return alice.GiveGrant(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))
 	}

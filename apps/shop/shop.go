@@ -49,7 +49,7 @@ type Shop struct {
 	Wallet   string // URL of the wallet to which customers are sent
 	Company  *company.Company
 	Resolver *resolver.Resolver
-	Show     func(http.ResponseWriter, *http.Request, Page) // renders a page; for example ShowHTML
+	Show     func(http.ResponseWriter, *http.Request, Page) // renders a page; for example WriteHTML
 
 	timeout time.Duration // the time limit for building one page
 

@@ -24,7 +24,7 @@ func TestShopRejectsWalletResponseFromAnotherBrowser(t *testing.T) {
 	key := testkit.Key()
 	c := company.New(grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf(nil))), KeyID: "sign-1", Key: key}, nil, company.Options{})
 	defer c.Close()
-	s := &Shop{URL: "https://shop.example", Company: c, Show: ShowHTML}
+	s := &Shop{URL: "https://shop.example", Company: c, Show: WriteHTML}
 	site := s.Handler()
 	s.visits = map[string]visit{
 		"alice": {request: &grant.Request{Ask: grant.Ask{State: "hers"}}},
@@ -73,7 +73,7 @@ func TestSessionIsDeletedOnSignOutOrDeviceRemoval(t *testing.T) {
 		"removed device": {failWith(grant.KeyGone), []string{"bob"}},
 		"outage":         {failWith(vault.Unavailable), []string{"alice", "bob"}},
 	} {
-		s := &Shop{Show: ShowHTML, visits: map[string]visit{"alice": {}, "bob": {}}}
+		s := &Shop{Show: WriteHTML, visits: map[string]visit{"alice": {}, "bob": {}}}
 		request := httptest.NewRequest(http.MethodPost, "/", nil)
 		request.AddCookie(&http.Cookie{Name: cookieName, Value: "alice"})
 		test.event(s, httptest.NewRecorder(), request)
@@ -87,9 +87,9 @@ func TestSessionIsDeletedOnSignOutOrDeviceRemoval(t *testing.T) {
 // The sum is 2.50 + 38 + 2. File b is included despite its byte order mark, and file c is reported as unreadable.
 func TestPageShowsTotalAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
-	ShowHTML(answer, nil, Page{
+	WriteHTML(answer, nil, Page{
 		Vault: "<i>Vault", Country: "xy",
-		Files: []PlainVaultFile{
+		Files: []UnstructuredFile{
 			{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)},
 			{"b", []byte("\ufeff{\"shoes\":2}\r\n")},
 			{"c", []byte("no JSON")},

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// CollectOffers keeps the list at offers.Path up to date until ctx is done. The list is empty until CollectOffers is called. Call
+// RunOfferCollector keeps the list at offers.Path up to date until ctx is done. The list is empty until RunOfferCollector is called. Call
 // it only once. The given transport sends the requests to companies' domains, and must guard against SSRF (see package fetch).
-func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
+func (h *Host) RunOfferCollector(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
 	offers.NewCollector(source, refresh, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)
 }
@@ -44,7 +44,7 @@ func (w patientWriter) Write(p []byte) (int, error) {
 	return w.ResponseWriter.Write(p)
 }
 
-// companies implements offers.Source.
+// companies implements offers.CompanySource.
 type companies struct {
 	host           *Host
 	guarded, local http.RoundTripper

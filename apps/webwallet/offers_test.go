@@ -50,7 +50,7 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	_, port, _ := net.SplitHostPort(address)
 	guarded := fetch.NewTransport(nil)
 	fetchAt := func(h *Host, domain string) error {
-		_, err := offers.Fetch(t.Context(), companies{h, guarded, fetch.WithLocalhost(guarded)}.Transport(t.Context()), domain)
+		_, err := offers.FetchOffersFile(t.Context(), companies{h, guarded, fetch.WithLocalhost(guarded)}.Transport(t.Context()), domain)
 		return err
 	}
 

@@ -46,7 +46,7 @@ func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
 		},
 		prove: func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
 			r, err := server.FindBypassingCache(ctx, id)
-			if !resolverserver.IsActive(resolver.Party(r, err), role) {
+			if !resolverserver.IsActiveInRole(resolver.Party(r, err), role) {
 				return provider{}, false
 			}
 			return providerOf(c, r), true

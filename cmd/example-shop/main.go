@@ -62,7 +62,7 @@ func run() error {
 	})
 
 	r := resolver.New(zone, resolver.Options{})
-	s := &shop.Shop{URL: strings.TrimSuffix(*site, "/"), Wallet: *walletURL, Resolver: r, Show: shop.ShowHTML,
+	s := &shop.Shop{URL: strings.TrimSuffix(*site, "/"), Wallet: *walletURL, Resolver: r, Show: shop.WriteHTML,
 		Company: company.New(grant.Signer{ID: self, KeyID: "sign-1", Key: key}, r, company.Options{})}
 	server := http.Server{Addr: *listen, Handler: http.TimeoutHandler(s.Handler(), time.Minute, ""), ReadTimeout: time.Minute}
 	return server.ListenAndServe()

@@ -94,7 +94,7 @@ type Progress struct {
 	Time     wire.Time `json:"time"`     // time of the last audited leaf
 
 	Activity  MaintenanceTask `json:"-"`
-	Rechecked int64           `json:"-"` // leaves read so far by the current pass of RecheckLeaves
+	Rechecked int64           `json:"-"` // leaves read so far by the current pass of RecheckStoredLeaves
 }
 
 // MaintenanceTask identifies a long-running operation on the auditor's local state, during which it approves no checkpoint. The zero
@@ -238,7 +238,7 @@ func (a *Auditor) AuditCheckpoint(ctx context.Context, signed string) error {
 			if err := a.catchUp(ctx, long, m, c); err != nil {
 				return err
 			}
-			if err := m.state.FlushIfBehind(); err != nil {
+			if err := m.state.StartFlushIfDue(); err != nil {
 				return err
 			}
 

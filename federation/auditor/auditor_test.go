@@ -118,7 +118,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	// 600 entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.Snapshot{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.Snapshot {
-			r.ReplaceMap(earlier)
+			r.CopyMapFrom(earlier)
 			return r.Seal()
 		},
 		"was not deactivated": func(r, _ *rogue.Registry) rogue.Snapshot {

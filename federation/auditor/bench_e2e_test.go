@@ -47,7 +47,7 @@ func BenchmarkAudit(b *testing.B) {
 		}
 	}
 
-	passports := testkit.BenchSize(*subjects, 2000) / 4
+	passports := testkit.BenchmarkProblemSize(*subjects, 2000) / 4
 	c.grow(passports / 8)
 	runAll("first audit, first eighth")
 	smallHeap, smallSubjects := c.liveHeap(programs[0])
@@ -171,7 +171,7 @@ func (c *benchCountry) killAfterAudit(p *program) {
 	defer audit.Process.Kill()
 
 	dir := rogue.Must(witness.MakeLogDir(p.data, c.Origin))
-	testkit.RetryUntilOKWithin(c, time.Hour, testkit.ErrorUnless("the end of the audit", func() bool {
+	testkit.RetryUntilOKWithin(c, time.Hour, testkit.ConditionAsErrorFunc("the end of the audit", func() bool {
 		stored, _ := readStoredLog(dir)
 		return stored.size == c.view.Size
 	}))

@@ -46,7 +46,7 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 		f.missRotation()
 
 		after := before
-		after.Note = f.Sign(before.Text())
+		after.Note = f.SignNote(before.Text())
 		if grown > 0 {
 			f.AppendFillerLeaves(grown)
 			after = f.Seal()

@@ -169,7 +169,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 // setAudited durably records that the leaves of log are valid.
 func (m *mirror) setAudited(log merkle.Log) error {
 	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), m.target.Note)
-	if err := vfsutil.ReplaceOnFS(m.fs, m.dir.FilePath(auditedFile), text); err != nil {
+	if err := vfsutil.ReplaceFileOnFS(m.fs, m.dir.FilePath(auditedFile), text); err != nil {
 		return err
 	}
 	m.audited = proof.Prefix{Size: log.Size(), Root: log.Root()}

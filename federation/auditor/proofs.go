@@ -44,7 +44,7 @@ func (m *mirror) compareLocally(c proof.Checkpoint) error {
 }
 
 // errDamagedLeaves returns the error for stored leaves that fail to produce a valid proof. It does not end the audit, because the
-// state is intact and RecheckLeaves repairs the leaves.
+// state is intact and RecheckStoredLeaves repairs the leaves.
 func (m *mirror) errDamagedLeaves(near int64) error {
 	return cause.FileDamaged.Errorf("the auditor's file %s is damaged near log entry %d: check the disk",
 		m.dir.FilePath(leavesFile), near)

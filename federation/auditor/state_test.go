@@ -232,26 +232,26 @@ func TestBackgroundCheckRestoresDamagedLeaves(t *testing.T) {
 	f.damageLeaf(100)
 	f.damageLeaf((tiles - 1) * tileWidth)
 	f.node.RejectAllRequests(registry.NotFound)
-	if err := f.RecheckLeaves(t.Context()); !errors.Is(err, registry.Unavailable) {
+	if err := f.RecheckStoredLeaves(t.Context()); !errors.Is(err, registry.Unavailable) {
 		t.Errorf("while the registry is down: got %v, want Unavailable", err)
 	}
 	f.node.SetHandler(v)
-	mustSucceed(f.RecheckLeaves(t.Context()))
+	mustSucceed(f.RecheckStoredLeaves(t.Context()))
 
 	f.restart()
 	f.expectAudit(v, nil, "")
-	mustSucceed(f.RecheckLeaves(t.Context()))
+	mustSucceed(f.RecheckStoredLeaves(t.Context()))
 	if got := f.Progress().Rechecked; got != tiles*tileWidth || !isIntact() {
 		t.Fatalf("after two steps: %d leaves are checked, want %d, all intact", got, tiles*tileWidth)
 	}
 
 	f.damageLeaf(100)
-	mustSucceed(f.RecheckLeaves(t.Context()))
+	mustSucceed(f.RecheckStoredLeaves(t.Context()))
 	if isIntact() {
 		t.Error("the next pass has begun without a pause")
 	}
 	f.config.Now = func() time.Time { return time.Now().Add(recheckPause + time.Minute) }
-	mustSucceed(f.RecheckLeaves(t.Context()))
+	mustSucceed(f.RecheckStoredLeaves(t.Context()))
 	if !isIntact() {
 		t.Error("the next pass has not begun after the pause")
 	}
@@ -270,7 +270,7 @@ func TestRepairAcceptsOnlyLeavesThatWereAudited(t *testing.T) {
 	slices.Reverse(swapped[10:20])
 	f.node.SetHandler(v.WithLeaves(swapped))
 
-	err := f.RecheckLeaves(t.Context())
+	err := f.RecheckStoredLeaves(t.Context())
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "differ from the audited ones") {
 		t.Errorf("got %v, want Unavailable because the entries differ", err)
 	}

@@ -58,7 +58,7 @@ func (m *mirror) saveSuspicion() error {
 	if m.suspicion.saved {
 		return nil
 	}
-	err := vfsutil.ReplaceOnFS(m.fs, m.dir.FilePath(suspicionFile), m.suspicion.evidence.Line())
+	err := vfsutil.ReplaceFileOnFS(m.fs, m.dir.FilePath(suspicionFile), m.suspicion.evidence.Line())
 	m.suspicion.saved = err == nil
 	return err
 }

@@ -57,7 +57,7 @@ func sign(t *testing.T, p *Proposal, base *federation.Zone, members string) {
 
 // publishedZone returns a zone in which two of a, b and c must sign.
 func publishedZone(t *testing.T) *federation.Zone {
-	p := Propose(nil, now)
+	p := NewProposal(nil, now)
 	p.Countries.Test = true
 	p.Board = boardOf(2, "a b c")
 	sign(t, p, nil, "a b")
@@ -90,7 +90,7 @@ func TestMissingSignatures(t *testing.T) {
 		"both boards":        {board: boardOf(2, "c d e"), signers: "b c d"},
 		"a higher threshold": {board: boardOf(3, "a b c"), signers: "a b", want: "1 more of the new board must sign: c"},
 	} {
-		p := Propose(base, now)
+		p := NewProposal(base, now)
 		p.Board = test.board
 		sign(t, p, base, test.signers)
 		if test.edited {
@@ -119,7 +119,7 @@ func TestSignRejectsNonMemberAndInvalidProposal(t *testing.T) {
 		"a fast clock":         {signer: "a", version: 2, proposed: 2 * time.Hour, want: registry.Invalid},
 		"an expired root file": {signer: "a", version: 2, proposed: year, signed: year, want: registry.Invalid},
 	} {
-		p := Propose(base, now.Add(test.proposed))
+		p := NewProposal(base, now.Add(test.proposed))
 		p.Version = test.version
 		if err := p.Sign(base, keyOf(test.signer), now.Add(test.signed)); !errors.Is(err, test.want) {
 			t.Errorf("%s: got %v, want %v", name, err, test.want)

@@ -38,10 +38,10 @@ type CountryChangeRequest struct {
 	UnverifiedKeys []jws.Multikey `json:"unverifiedKeys,omitempty"`
 }
 
-// Merge applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
+// MergeIntoPublished applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
 // The versions come from ReadPublishedVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or undo
 // a later decision of the board.
-func (e CountryChangeRequest) Merge(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
+func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
 		return e.Country, nil, nil
@@ -71,9 +71,9 @@ func (e CountryChangeRequest) Merge(versions []PublishedVersion) (merged federat
 	return merged, e.notes(merged, kept), nil
 }
 
-// Overwrite replaces the published country, which may be nil, with the entry, and returns the result. Unlike in Merge, omitted
+// OverwritePublished replaces the published country, which may be nil, with the entry, and returns the result. Unlike in MergeIntoPublished, omitted
 // fields do not keep their published values, except for the required ones: Operator, Contact and Accreditation.
-func (e CountryChangeRequest) Overwrite(published *federation.Country) federation.Country {
+func (e CountryChangeRequest) OverwritePublished(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
 		return c

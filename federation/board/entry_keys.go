@@ -87,7 +87,7 @@ func readFirstPolicy(path string) (*registry.Policy, error) {
 // already done so. It returns the log's timeline number.
 func addSuccessorKeys(ctx context.Context, env CountryChangeRequestEnv, entry *CountryChangeRequest, voter NodeConfig, successor string,
 	own []jws.Multikey, answers []endpointAnswer) (timeline uint64, _ error) {
-	key, _, err := env.Keys.PublicKey(successor)
+	key, _, err := env.Keys.ResolvePublicKey(successor)
 	if err != nil {
 		return 0, err
 	}

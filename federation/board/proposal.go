@@ -44,8 +44,8 @@ type Signatures struct {
 	Targets []byte `json:"targets,omitzero"`
 }
 
-// Propose returns a proposal for the version after base, with no changes yet. If base is nil, the caller must set Board.
-func Propose(base *federation.Zone, now time.Time) *Proposal {
+// NewProposal returns a proposal for the version after base, with no changes yet. If base is nil, the caller must set Board.
+func NewProposal(base *federation.Zone, now time.Time) *Proposal {
 	p := &Proposal{Version: 1, Expires: now.UTC().Truncate(time.Second).Add(federation.BoardValidity),
 		Countries: federation.Countries{V: 1}}
 	if base != nil {
@@ -145,7 +145,7 @@ func (p *Proposal) SetCountryStatus(code registry.Country, next federation.Perio
 // Check returns an error if the zone's clients would refuse the proposal. Its kind is Conflict if the proposal is not for
 // the version after base, and otherwise Invalid.
 func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
-	next := Propose(base, now).Version
+	next := NewProposal(base, now).Version
 	validity := p.Expires.Sub(now)
 	switch {
 	case p.Version != next:

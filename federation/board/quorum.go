@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// AuditorMajority returns the recommended auditor quorum for a zone with n auditors: a majority, so that compromising one auditor
+// RecommendedAuditorQuorum returns the recommended auditor quorum for a zone with n auditors: a majority, so that compromising one auditor
 // is not enough to forge a proof. It returns 0 for fewer than three auditors, where a majority could not tolerate losing one.
-func AuditorMajority(n int) int {
+func RecommendedAuditorQuorum(n int) int {
 	if n < 3 {
 		return 0
 	}
@@ -62,7 +62,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 
 	// This is only a warning, not a rule in Countries.Validate: published zones must stay valid, and an emergency can call for a
 	// lower quorum.
-	majority := AuditorMajority(len(cs.Auditors))
+	majority := RecommendedAuditorQuorum(len(cs.Auditors))
 	if cs.Quorum.Auditors < majority {
 		s.add("WARNING: the quorum is only %d of %d auditors, so a forged proof needs no majority of them: "+
 			"propose --need-auditors %d once all of them cosign", cs.Quorum.Auditors, len(cs.Auditors), majority)

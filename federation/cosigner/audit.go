@@ -143,7 +143,7 @@ func (a *AuditRunner) follow(ctx context.Context) error {
 			a.reportLoss(ctx)
 		}
 		if err == nil && !a.once {
-			err = a.auditor.RecheckLeaves(ctx)
+			err = a.auditor.RecheckStoredLeaves(ctx)
 		}
 
 		finding, found := errors.AsType[*auditor.MisbehaviourError](err)

@@ -119,25 +119,25 @@ func (p *cosigning) checks() readiness.List {
 	z := cmp.Or(p.following, new(zoneWitness))
 	var noZone error
 	if z.follower != nil && z.assigned.Load() == nil {
-		noZone = zonewatch.WithRefreshWarnings(z.follower, errNoZone)
+		noZone = zonewatch.AppendRefreshWarnings(z.follower, errNoZone)
 	}
 
 	list := append(zonewatch.ReadinessChecks(z.follower, time.Now()),
 		readiness.Fail.Check("zone", noZone),
-		readiness.Warn.CheckWithProblemIf("zone-key", z.unused.Load(), unusedKey),
-		readiness.Fail.CheckWithProblemIf("disk", diskErr != nil,
-			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.PublicCauseOrLogHint(diskErr)),
-		readiness.Warn.CheckFromMessages("fork", forks...),
-		readiness.Warn.CheckWithProblemIf("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.PublicCauseOrLogHint(refused)),
-		readiness.Warn.CheckFromMessages("trust", p.TrustFile.Warnings("trust")...))
+		readiness.Warn.NewConditionalCheck("zone-key", z.unused.Load(), unusedKey),
+		readiness.Fail.NewConditionalCheck("disk", diskErr != nil,
+			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.PublicCauseOrFallback(diskErr)),
+		readiness.Warn.NewCheckFromMessages("fork", forks...),
+		readiness.Warn.NewConditionalCheck("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.PublicCauseOrFallback(refused)),
+		readiness.Warn.NewCheckFromMessages("trust", p.TrustFile.Warnings("trust")...))
 	if !r.isAuditor {
 		return list
 	}
 	return append(list,
-		readiness.Warn.CheckWithProblemIf("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
+		readiness.Warn.NewConditionalCheck("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
 			"the auditor is still replaying a log, and does not cosign it yet"),
-		readiness.Warn.CheckFromMessages("audit", describeAudits(audits, unreachable, brokenRules, suspected, laterRelease)...),
-		readiness.Fail.CheckFromMessages("audit-files", describeAudits(audits, ownFiles)...))
+		readiness.Warn.NewCheckFromMessages("audit", describeAudits(audits, unreachable, brokenRules, suspected, laterRelease)...),
+		readiness.Fail.NewCheckFromMessages("audit-files", describeAudits(audits, ownFiles)...))
 }
 
 // describeAudits returns a sentence for each audit that has failed with one of the causes.

@@ -37,7 +37,7 @@ func NewProxiedByNameTransport(config *tls.Config) http.RoundTripper {
 }
 
 func newTransport(r route) http.RoundTripper {
-	t := outbound.New(r.config)
+	t := outbound.NewTransport(r.config)
 	t.Proxy = nil // r.dial handles the proxy
 	t.DialContext = r.dial
 	t.MaxIdleConnsPerHost = 32

@@ -16,7 +16,7 @@ func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer := outbound.NewDialer()
 	dialer.Control = onlyLoopback
 
-	local := outbound.New(nil)
+	local := outbound.NewTransport(nil)
 	local.Proxy = nil
 	local.DialContext = outbound.NewDialContextFunc(dialer)
 	return withLocalhost{next, local}

@@ -167,9 +167,9 @@ func (k *keeper) sign(ctx context.Context) error {
 
 func (k *keeper) checks() readiness.List {
 	if err := *k.failure.Load(); err != nil {
-		return readiness.List{readiness.Fail.CheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrLogHint(err))}
+		return readiness.List{readiness.Fail.NewCheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrFallback(err))}
 	}
-	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.CheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
+	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.NewCheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }
 
 func (k *keeper) handler() http.Handler {

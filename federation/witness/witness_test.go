@@ -171,11 +171,11 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	}
 
 	// A checkpoint of size 0 must have the root of the empty tree.
-	w.post(t, []byte("old 0\n\n"+r.Sign(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
+	w.post(t, []byte("old 0\n\n"+r.SignNote(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
 	w.post(t, v.WithLeaves(nil).WitnessRequest(0).Bytes(), 200)
 
 	// A request from size 0 must have no proof.
-	signed := r.Sign(v.Text() + "an extension line\n")
+	signed := r.SignNote(v.Text() + "an extension line\n")
 	w.post(t, []byte("old 0\n"+v.Root.String()+"\n\n"+signed), 422)
 	line := w.post(t, []byte("old 0\n\n"+signed), 200).Body.String()
 

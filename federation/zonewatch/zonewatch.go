@@ -66,7 +66,7 @@ func ReadinessChecks(f *federation.Follower, now time.Time) readiness.List {
 		}
 		sources = RefreshWarnings(f)
 	}
-	return readiness.List{readiness.Warn.CheckFromMessages("zone-expiry", expiry...), readiness.Warn.CheckFromMessages("zone-sources", sources...)}
+	return readiness.List{readiness.Warn.NewCheckFromMessages("zone-expiry", expiry...), readiness.Warn.NewCheckFromMessages("zone-sources", sources...)}
 }
 
 // RefreshWarnings returns a message for each problem with the zone's sources or the server's local copy. The messages contain no
@@ -74,13 +74,13 @@ func ReadinessChecks(f *federation.Follower, now time.Time) readiness.List {
 func RefreshWarnings(f *federation.Follower) []string {
 	warnings := sourceWarnings(f)
 	if err := f.CopyError(); err != nil {
-		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.PublicCauseOrLogHint(err))
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.PublicCauseOrFallback(err))
 	}
 	return warnings
 }
 
-// WithRefreshWarnings appends the result of RefreshWarnings to err, an error about a missing or expired zone.
-func WithRefreshWarnings(f *federation.Follower, err error) error {
+// AppendRefreshWarnings appends the result of RefreshWarnings to err, an error about a missing or expired zone.
+func AppendRefreshWarnings(f *federation.Follower, err error) error {
 	for _, warning := range RefreshWarnings(f) {
 		err = fmt.Errorf("%w; %s", err, warning)
 	}
@@ -98,7 +98,7 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 		if len(errs) > 1 {
 			source = fmt.Sprint("address ", i+1)
 		}
-		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.PublicCauseOrLogHint(err))
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.PublicCauseOrFallback(err))
 	}
 	return warnings
 }

@@ -45,7 +45,7 @@ func (b *bucket) path(name string) string {
 }
 
 func (b *bucket) hasRoom(context.Context, int64) bool { return true }
-func (b *bucket) close()                              { b.client.CloseIdle() }
+func (b *bucket) close()                              { b.client.CloseIdleConnections() }
 
 func (b *bucket) list(ctx context.Context, prefix, after string) ([]File, error) {
 	options := minio.ListObjectsOptions{Prefix: b.prefix + prefix}

@@ -182,7 +182,7 @@ func TestBackupRecoveryWithS3ObjectLock(t *testing.T) {
 	check(t, f.save(sourceOf([]byte("third"), Good, nil)))
 	check(t, f.saveAndKeep(sourceOf([]byte("fourth"), Good, nil), 1))
 	f.expectMessage("--keep 0")
-	if _, err := f.read(stored[1]); !IsUnreadable(err) || !strings.Contains(err.Error(), "permission s3:GetObject") {
+	if _, err := f.read(stored[1]); !IsAccessError(err) || !strings.Contains(err.Error(), "permission s3:GetObject") {
 		t.Errorf("got %v: expected the missing permission", err)
 	}
 }

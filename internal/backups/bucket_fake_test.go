@@ -158,7 +158,7 @@ func TestRestoreIgnoresUnencryptedFilesInBucket(t *testing.T) {
 	ch.Bucket = bucketOptions(t, server.URL)
 	defer ch.Close()
 
-	plan, err := ch.Plan(t.Context(), "a")
+	plan, err := ch.PlanRestore(t.Context(), "a")
 	check(t, err)
 	if len(plan.Backups) != 1 || plan.Backups[0].Name != names[0] || len(plan.Catalog.Changes) > 0 ||
 		!strings.Contains(said.String(), "passed over") {
@@ -177,7 +177,7 @@ func TestSelectedBackupWithAgeSuffixMustBeEncrypted(t *testing.T) {
 	check(t, err)
 	named.Close()
 
-	_, err = ch.Plan(t.Context(), "a")
+	_, err = ch.PlanRestore(t.Context(), "a")
 	check(t, err)
 	if _, err := ch.Open(t.Context(), path); !errors.Is(err, ErrNotEncrypted) {
 		t.Errorf("got %v, want ErrNotEncrypted", err)

@@ -38,7 +38,7 @@ func TestBackupSurvivesTransientBucketErrors(t *testing.T) {
 		}},
 		"a lost answer": {isComplete, func(_ http.ResponseWriter, r *http.Request, next http.Handler) {
 			next.ServeHTTP(httptest.NewRecorder(), r)
-			f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 				if isComplete(r) {
 					storagetest.WriteS3Error(w, http.StatusNotFound, "NoSuchUpload", "The specified upload does not exist.")
 					return
@@ -53,7 +53,7 @@ func TestBackupSurvivesTransientBucketErrors(t *testing.T) {
 		}},
 	} {
 		var hits atomic.Int32
-		f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			if test.hits(r) && hits.Add(1) <= 5 {
 				test.fault(w, r, next)
 				return
@@ -73,7 +73,7 @@ func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	stored := f.backups()[0]
 
-	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if strings.HasSuffix(r.URL.Path, stored.Name) {
 			storagetest.WriteS3Error(w, http.StatusForbidden, "AccessDenied", "download cap exceeded")
 			return
@@ -91,7 +91,7 @@ func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
 func TestChangeFileUploadTimesOutIfBucketStalls(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	var requests atomic.Int32
-	f.front.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
+	f.front.SetFault(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
 		requests.Add(1)
 		<-r.Context().Done()
 	})
@@ -125,7 +125,7 @@ func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 	// The connection breaks, and then all requests fail for a while. The download must resume, not restart.
 	var requests, fromStart atomic.Int32
 	f.cutAfter.Store(3 << 20)
-	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if n := requests.Add(1); 1 < n && n < 8 {
 			storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
 			return
@@ -139,7 +139,7 @@ func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 		t.Errorf("got %d bytes, %v, in %d downloads: expected all in one", len(got), err, fromStart.Load())
 	}
 
-	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if strings.HasSuffix(r.URL.Path, chosen.Name) {
 			storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable.")
 			return
@@ -171,7 +171,7 @@ func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
-	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		switch {
 		case r.URL.Query().Has("location"):
 			storagetest.WriteS3Error(w, http.StatusForbidden, "AccessDenied", "Access Denied")
@@ -195,7 +195,7 @@ func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 	}
 
 	var copied atomic.Bool
-	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.Method == http.MethodDelete && !copied.Load() {
 			storagetest.WriteS3Error(w, http.StatusInternalServerError, "InternalError", "We encountered an internal error.")
 			return
@@ -239,7 +239,7 @@ func TestListingResumesAtFailedPage(t *testing.T) {
 	defer b.close()
 
 	var requests atomic.Int32
-	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.URL.Query().Has("prefix") && requests.Add(1)%2 == 0 {
 			storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
 			return

@@ -78,8 +78,8 @@ func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string)
 // String returns the listed directories and buckets, for messages.
 func (c Catalog) String() string { return strings.Join(c.locations, " and ") }
 
-// WithSeriesPrefix returns a catalog of the files whose series name begins with prefix, such as "registry-" or "registry-fr-".
-func (c Catalog) WithSeriesPrefix(prefix string) Catalog {
+// FilterBySeriesPrefix returns a catalog of the files whose series name begins with prefix, such as "registry-" or "registry-fr-".
+func (c Catalog) FilterBySeriesPrefix(prefix string) Catalog {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
 	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.Series, prefix) })
 	c.JournalChanges = FilterJournalChangeFiles(c.JournalChanges, func(p JournalChangeFile) bool { return strings.HasPrefix(p.Owner, prefix) })

@@ -34,14 +34,14 @@ type RestoreSelector struct {
 // the JSON output.
 type PlanDescription interface{ Lines() []string }
 
-// Plan lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
-func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
+// PlanRestore lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
+func (ch *RestoreSelector) PlanRestore(ctx context.Context, prefix string, further ...string) (Plan, error) {
 	catalog, err := ch.ListRestoreCandidates(ctx, append([]string{ch.Destination}, further...)...)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	plan, err := catalog.WithSeriesPrefix(prefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
+	plan, err := catalog.FilterBySeriesPrefix(prefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
 	knowsAncestors := strings.HasPrefix(prefix, RegistrySeriesName("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is from a test restore, or began on an empty disk, "+
@@ -53,9 +53,9 @@ func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...s
 	return plan, err
 }
 
-// ListBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the disaster, so
+// ListExtraFilesInBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the disaster, so
 // a failure is only a warning.
-func (ch *RestoreSelector) ListBackupDir(ctx context.Context, given Catalog) Catalog {
+func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, given Catalog) Catalog {
 	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == ParentLocation(ch.File) {
 		return Catalog{}
 	}
@@ -113,7 +113,7 @@ func (ch *RestoreSelector) PlanConnectorRestore(ctx context.Context, company reg
 		return ch.SelectExplicitBackupFile()
 	}
 
-	plan, err := ch.Plan(ctx, OrganisationSeriesName("connector", company))
+	plan, err := ch.PlanRestore(ctx, OrganisationSeriesName("connector", company))
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (o PlanSummary) Lines() []string {
 // servers have no change files, so an older backup always loses data, and only the operator may choose one.
 func (ch *RestoreSelector) SuggestOlderBackup(err error) error {
 	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)
-	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||
+	fileFailed := IsAccessError(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||
 		errors.Is(err, frames.ErrDamaged)
 	if !fileFailed || lacksKey || errors.Is(err, context.Canceled) {
 		return err

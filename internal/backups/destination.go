@@ -40,8 +40,8 @@ func (d Destination) List(ctx context.Context, prefix, after string) ([]File, er
 // CheckServerForRollback sends the names of the newest files to the server, and fails if the server's data is older than they are.
 func (d Destination) CheckServerForRollback(files []File) error { return d.job.compare(files) }
 
-// MeasureSize returns the size that the file would have, after any encryption, if Put were called with copyTo.
-func (d Destination) MeasureSize(copyTo func(io.Writer) error) (int64, error) {
+// MeasureStoredSize returns the size that the file would have, after any encryption, if Put were called with copyTo.
+func (d Destination) MeasureStoredSize(copyTo func(io.Writer) error) (int64, error) {
 	trial := newEncoder(io.Discard, d.job.encryptTo)
 	err := trial.finish(copyTo(trial))
 	return trial.size(), err

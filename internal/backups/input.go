@@ -191,7 +191,7 @@ func (in *Input) CheckCanDecrypt(ctx context.Context, f File) error {
 	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
 		return err
 	}
-	if err := in.Read(ctx, f, func(io.Reader) error { return nil }); IsUnreadable(err) || errors.Is(err, ErrNotEncrypted) {
+	if err := in.Read(ctx, f, func(io.Reader) error { return nil }); IsAccessError(err) || errors.Is(err, ErrNotEncrypted) {
 		return err
 	}
 	return nil

@@ -60,7 +60,7 @@ func (c Catalog) List() []ListEntry {
 func (c Catalog) NewestBackupPath(env Env, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra
-		return !usable || lastbackup.InFuture(b.Time, env.Now())
+		return !usable || lastbackup.IsInFuture(b.Time, env.Now())
 	})
 	if len(c.Backups) == 0 {
 		return "", fmt.Errorf("%s has no good backup: dcann backup list without --newest shows what it has", c)

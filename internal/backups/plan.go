@@ -139,7 +139,7 @@ func (p *Plan) chooseBackups(all []Backup, target RestoreTarget) error {
 		datedLater := !target.Until.IsZero() && b.Time.After(target.Until)
 		switch {
 		case datedLater && (b.Index == 0 || b.Index > ceiling):
-		case b.Index == 0 && lastbackup.InFuture(b.Time, target.Now):
+		case b.Index == 0 && lastbackup.IsInFuture(b.Time, target.Now):
 			p.warn("%s is passed over, because it is dated in the future: check this machine's clock", b.Path())
 		default:
 			p.Backups = append(p.Backups, b)

@@ -39,9 +39,9 @@ func (e unreadableError) Unwrap() error { return e.error }
 // ErrNoKey means that a file is encrypted, and the operator has given no key.
 var ErrNoKey = Usagef("the backup is encrypted: give the file with its age key as --identity")
 
-// IsUnreadable reports whether err was caused by a key, a permission, a disk or the network. The file may be intact, so the
+// IsAccessError reports whether err was caused by a key, a permission, a disk or the network. The file may be intact, so the
 // caller must not treat its data as lost.
-func IsUnreadable(err error) bool { return errors.As(err, new(unreadableError)) }
+func IsAccessError(err error) bool { return errors.As(err, new(unreadableError)) }
 
 // postponedError means that a read was abandoned early because a substitute file is readable. The original file may still be
 // intact.

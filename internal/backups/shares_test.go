@@ -133,7 +133,7 @@ func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 			env := envWith(time.Now, &said).WithDefaultRetry(retry)
 			choice := RestoreSelector{Input: &Input{Env: env}, Destination: "copies", BackupDir: "share"}
 			began = time.Now()
-			choice.ListBackupDir(t.Context(), Catalog{})
+			choice.ListExtraFilesInBackupDir(t.Context(), Catalog{})
 			if time.Since(began) != want || !strings.Contains(said.String(), "share has not responded") {
 				t.Errorf("a restore said %q after %s: expected a warning after %s", said.String(), time.Since(began), want)
 			}

@@ -117,13 +117,13 @@ func FilesForRollbackCheck(names []string, runs *lastbackup.UptimeHistory) (foun
 }
 
 // FindUnrecordedBackup looks for a backup that is newer than the last one that a connector has recorded, which indicates a
-// rollback. It searches names and runs.BackupNewerThanData. It ignores backups dated in the future, or at a time that
+// rollback. It searches names and runs.RollbackEvidenceFile. It ignores backups dated in the future, or at a time that
 // runs.IsExpectedBackupTime accepts. For a connector, a run's Position is the Unix time of the last recorded backup.
 func FindUnrecordedBackup(names []string, runs *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := runs.Last()
-	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(names...), File{Name: runs.BackupNewerThanData()}))) {
+	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(names...), File{Name: runs.RollbackEvidenceFile()}))) {
 		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
-		if isLater && !runs.IsExpectedBackupTime(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
+		if isLater && !runs.IsExpectedBackupTime(b.Time) && !lastbackup.IsInFuture(b.Time, time.Now()) {
 			return b, true
 		}
 	}
@@ -142,7 +142,7 @@ func CheckNoRegistryBackups(ctx context.Context, env Env, location string) error
 		return fmt.Errorf("backup-dir may have the backups of a registry: %w", err)
 	}
 
-	timelines := catalog.WithSeriesPrefix(RegistrySeriesName("", "")).Timelines()
+	timelines := catalog.FilterBySeriesPrefix(RegistrySeriesName("", "")).Timelines()
 	if len(timelines) == 0 {
 		return nil
 	}

@@ -83,7 +83,7 @@ func (r *TestRestore) checkAges(points []RecoveryPoint) error {
 		switch {
 		case p.Time.IsZero():
 			return fmt.Errorf("the backups have no usable copy of %s: check its backup timers", p.DataName)
-		case lastbackup.InFuture(p.Time, r.Began):
+		case lastbackup.IsInFuture(p.Time, r.Began):
 			return fmt.Errorf("the recovery point of %s, %s, is in the future: check the clocks here and on the server", p.DataName, when)
 		case age > limit:
 			advice := cmp.Or(p.Advice, "check that its backup timers run, and that they write to this location")

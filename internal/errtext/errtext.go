@@ -13,9 +13,9 @@ import (
 // has no cause. See package cause for how an error gets a cause.
 func Cause(err error) string { return cause.Of(err).Error() }
 
-// PublicCauseOrLogHint is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
+// PublicCauseOrFallback is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
 // logged.
-func PublicCauseOrLogHint(err error) string { return cmp.Or(Cause(err), "the server log says why") }
+func PublicCauseOrFallback(err error) string { return cmp.Or(Cause(err), "the server log says why") }
 
 // PublicCauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.
 func PublicCauseSuffix(err error) string {

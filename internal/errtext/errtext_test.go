@@ -134,7 +134,7 @@ func tlsErrors(t *testing.T) []causeCase {
 func networkErrors(t *testing.T) []causeCase {
 	closed := testkit.FreeAddress(t)
 	viaProxy := func(proxy string) error {
-		transport := outbound.New(nil)
+		transport := outbound.NewTransport(nil)
 		transport.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(proxy) }
 		return askRegistry(t, "https://"+closed, transport)
 	}

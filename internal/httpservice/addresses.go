@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Address is a setting that says where a server listens.
-type Address struct{ Setting, Value string }
+// ListenAddress is a setting that says where a server listens.
+type ListenAddress struct{ Setting, Value string }
 
 // CheckAddresses returns an error of kind Invalid if a port is invalid or two listen addresses conflict. It skips values that are
 // not host:port, such as unix sockets, and does not resolve host names.
-func CheckAddresses(addresses ...Address) error {
-	byPort := map[int][]Address{}
+func CheckAddresses(addresses ...ListenAddress) error {
+	byPort := map[int][]ListenAddress{}
 	for _, a := range addresses {
 		_, service, err := net.SplitHostPort(a.Value)
 		if err != nil || strings.HasPrefix(a.Value, "unix:") {
@@ -38,7 +38,7 @@ func CheckAddresses(addresses ...Address) error {
 }
 
 // host returns the host in canonical form, or "" for a wildcard address.
-func (a Address) host() string {
+func (a ListenAddress) host() string {
 	host, _, _ := net.SplitHostPort(strings.ToLower(a.Value))
 	ip, err := netip.ParseAddr(host)
 	switch {

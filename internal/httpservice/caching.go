@@ -16,9 +16,9 @@ func NoStoreByDefault(next http.Handler) http.Handler {
 	})
 }
 
-// NoStoreForErrors returns a writer that marks error responses as no-store. Pass it to http.ServeContent and http.ServeFileFS:
+// WithNoStoreOnError returns a writer that marks error responses as no-store. Pass it to http.ServeContent and http.ServeFileFS:
 // they remove Cache-Control from a 416, and send a 412 with the cache lifetime that was meant for the file.
-func NoStoreForErrors(w http.ResponseWriter) http.ResponseWriter { return errorWriter{w} }
+func WithNoStoreOnError(w http.ResponseWriter) http.ResponseWriter { return errorWriter{w} }
 
 type errorWriter struct{ http.ResponseWriter }
 

@@ -106,8 +106,8 @@ func (c *Certificate) ValidityWarning() string {
 	return ""
 }
 
-// Expires returns the earliest expiry time in the certificate chain.
-func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().chain) }
+// ExpiryTime returns the earliest expiry time in the certificate chain.
+func (c *Certificate) ExpiryTime() time.Time { return chainExpiry(c.current.Load().chain) }
 
 // CertReloadLogger logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable file
 // fails every attempt in the same way.

@@ -47,8 +47,8 @@ func TestCertificateExpiryIncludesIssuingCA(t *testing.T) {
 		var c Certificate
 		c.current.Store(newKeyPair(tls.Certificate{Leaf: leaf, Certificate: [][]byte{leaf.Raw, replaced.Raw, ca.Raw, unrelated.Raw}}))
 
-		if warning := c.ValidityWarning(); !c.Expires().Equal(ca.NotAfter) || strings.Contains(warning, `"CN=ca"`) != warns {
-			t.Errorf("with %v left: got %v and %q, want %v, and a warning: %t", left, c.Expires(), warning, ca.NotAfter, warns)
+		if warning := c.ValidityWarning(); !c.ExpiryTime().Equal(ca.NotAfter) || strings.Contains(warning, `"CN=ca"`) != warns {
+			t.Errorf("with %v left: got %v and %q, want %v, and a warning: %t", left, c.ExpiryTime(), warning, ca.NotAfter, warns)
 		}
 	}
 }

@@ -41,8 +41,8 @@ func (h *HandlerTracker) Shutdown() {
 	h.over = true
 }
 
-// Busy reports whether any handler is running.
-func (h *HandlerTracker) Busy() bool {
+// HasRunningHandlers reports whether any handler is running.
+func (h *HandlerTracker) HasRunningHandlers() bool {
 	if !h.running.TryLock() {
 		return true
 	}

@@ -79,9 +79,9 @@ func (ring *Keyring) KeyPath(name string) (file string, inWallet bool) {
 	return file, true
 }
 
-// PublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method accepts.
+// ResolvePublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method accepts.
 // The result "private" is nil unless the file holds the private key.
-func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
+func (ring *Keyring) ResolvePublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(arg); err == nil {
 		return key.Multikey(), nil, nil
 	}
@@ -126,11 +126,11 @@ func (ring *Keyring) nearKey(name string) string {
 	return input.DidYouMean(name, names)
 }
 
-// RotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey of a key
+// ResolveRotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey of a key
 // that is stored elsewhere. The result "strongest" is the first key whose private key is available, or nil.
-func (ring *Keyring) RotationKeys(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
+func (ring *Keyring) ResolveRotationKeys(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
 	for _, arg := range args {
-		public, private, err := ring.PublicKey(arg)
+		public, private, err := ring.ResolvePublicKey(arg)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -12,12 +12,12 @@ import (
 
 // RateLimiter is a per-address rate limiter. An IPv6 /48 as a whole gets wire.SiteShares times an address's rate. A nil
 // *RateLimiter allows everything.
-type RateLimiter struct{ address, site *Buckets[netip.Addr] }
+type RateLimiter struct{ address, site *TokenBuckets[netip.Addr] }
 
 // NewRateLimiter returns a limiter with a token bucket for each address. rate is in tokens per second, and burst is the bucket's
 // size.
 func NewRateLimiter(rate, burst float64) *RateLimiter {
-	return &RateLimiter{NewBuckets[netip.Addr](rate, burst), NewBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
+	return &RateLimiter{NewTokenBuckets[netip.Addr](rate, burst), NewTokenBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
 }
 
 // Take consumes n of the client's tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
@@ -62,9 +62,9 @@ func (r *RateLimiter) ClientsAtLimit(now time.Time) (all []netip.Prefix) {
 	return all
 }
 
-// Buckets is a set of token buckets, one per key, such as an address or a DID. Each bucket gains rate tokens per second, up to
+// TokenBuckets is a set of token buckets, one per key, such as an address or a DID. Each bucket gains rate tokens per second, up to
 // burst. Unlike with x/time/rate, memory use is bounded and tokens can be refunded.
-type Buckets[K comparable] struct {
+type TokenBuckets[K comparable] struct {
 	rate, burst float64
 	seed        maphash.Seed
 	shards      [bucketShards]bucketShard[K]
@@ -86,9 +86,9 @@ type bucket struct {
 	dropped int // see AllowLogLine
 }
 
-// NewBuckets returns a set of buckets that start full.
-func NewBuckets[K comparable](rate, burst float64) *Buckets[K] {
-	b := &Buckets[K]{rate: rate, burst: burst, seed: maphash.MakeSeed()}
+// NewTokenBuckets returns a set of buckets that start full.
+func NewTokenBuckets[K comparable](rate, burst float64) *TokenBuckets[K] {
+	b := &TokenBuckets[K]{rate: rate, burst: burst, seed: maphash.MakeSeed()}
 	for i := range b.shards {
 		b.shards[i].entries = make(map[K]bucket)
 	}
@@ -96,7 +96,7 @@ func NewBuckets[K comparable](rate, burst float64) *Buckets[K] {
 }
 
 // Take consumes n tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
-func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
+func (b *TokenBuckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	s := b.shard(a)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,7 +112,7 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 
 // AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. The result "dropped" is the number of
 // lines suppressed for this key since the last allowed line.
-func (b *Buckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
+func (b *TokenBuckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
 	s := b.shard(a)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,7 +128,7 @@ func (b *Buckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
 }
 
 // Refund returns n tokens to a bucket. A negative n charges -n tokens, up to a debt of burst.
-func (b *Buckets[K]) Refund(a K, n float64, now time.Time) {
+func (b *TokenBuckets[K]) Refund(a K, n float64, now time.Time) {
 	s := b.shard(a)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -139,7 +139,7 @@ func (b *Buckets[K]) Refund(a K, n float64, now time.Time) {
 
 // exhausted returns the keys whose bucket holds less than a tenth of the burst, or less than one token. Buckets refill
 // continuously, so even a client at its limit rarely has a completely empty one.
-func (b *Buckets[K]) exhausted(now time.Time) (keys []K) {
+func (b *TokenBuckets[K]) exhausted(now time.Time) (keys []K) {
 	low := max(b.burst/10, 1)
 	for i := range b.shards {
 		s := &b.shards[i]
@@ -154,12 +154,12 @@ func (b *Buckets[K]) exhausted(now time.Time) (keys []K) {
 	return keys
 }
 
-func (b *Buckets[K]) shard(a K) *bucketShard[K] {
+func (b *TokenBuckets[K]) shard(a K) *bucketShard[K] {
 	return &b.shards[maphash.Comparable(b.seed, a)%bucketShards]
 }
 
 // fill returns the key's bucket, with the tokens that it has gained up to now. The caller holds s.mu.
-func (b *Buckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
+func (b *TokenBuckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
 	e, ok := s.entries[a]
 	if !ok {
 		if len(s.entries) >= bucketsInShard {
@@ -170,7 +170,7 @@ func (b *Buckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
 	return b.refill(e, now)
 }
 
-func (b *Buckets[K]) refill(e bucket, now time.Time) bucket {
+func (b *TokenBuckets[K]) refill(e bucket, now time.Time) bucket {
 	if passed := now.Sub(e.at); passed > 0 {
 		e.tokens = min(e.tokens+passed.Seconds()*b.rate, b.burst)
 		e.at = now
@@ -180,7 +180,7 @@ func (b *Buckets[K]) refill(e bucket, now time.Time) bucket {
 
 // forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most tokens. So an
 // address that is over its limit is evicted last, however many other addresses appear.
-func (b *Buckets[K]) forget(s *bucketShard[K], now time.Time) {
+func (b *TokenBuckets[K]) forget(s *bucketShard[K], now time.Time) {
 	var victim K
 	most := -b.burst - 1
 	looked := 0

@@ -13,7 +13,7 @@ import (
 func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[netip.Addr](10, 20) // 10 tokens a second, and a burst of 20
+	b := NewTokenBuckets[netip.Addr](10, 20) // 10 tokens a second, and a burst of 20
 	a := netip.MustParseAddr("192.0.2.1")
 	for i := range 20 {
 		if wait := b.Take(a, 1, now); wait != 0 {
@@ -51,7 +51,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[int](3, 1) // a token takes 1/3 s, which must be rounded to whole nanoseconds
+	b := NewTokenBuckets[int](3, 1) // a token takes 1/3 s, which must be rounded to whole nanoseconds
 	b.Take(0, 1, now)
 	now = now.Add(b.Take(0, 1, now))
 	if first, second := b.Take(0, 1, now), b.Take(0, 1, now); first == 0 && second == 0 {
@@ -63,7 +63,7 @@ func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 func TestRateLimiterDoesNotEvictThrottledAddress(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[netip.Addr](1, 2)
+	b := NewTokenBuckets[netip.Addr](1, 2)
 	overLimit := netip.MustParseAddr("192.0.2.1")
 	for range 3 {
 		b.Take(overLimit, 1, now)

@@ -49,8 +49,8 @@ func (w *Tracker) Failed(server, item string, wait time.Duration) (again bool) {
 	return w.allows(w.items[item], wait)
 }
 
-// Succeeded ends the outages of a server and of an item. Either may be empty.
-func (w *Tracker) Succeeded(server, item string) {
+// RecordSuccess ends the outages of a server and of an item. Either may be empty.
+func (w *Tracker) RecordSuccess(server, item string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.servers, server)

@@ -27,7 +27,7 @@ func TestItemsShareRetryWindowDuringOutage(t *testing.T) {
 		} {
 			time.Sleep(step.after * time.Second)
 			if step.recovered {
-				w.Succeeded(step.server, "")
+				w.RecordSuccess(step.server, "")
 			}
 
 			again := w.Failed(step.server, step.name, step.wait*time.Second)
@@ -43,7 +43,7 @@ func TestItemRetriesAreBoundedWhileOtherItemsSucceed(t *testing.T) {
 		w := New(20 * time.Second)
 		began := time.Now()
 		for w.Failed("a", "bad", UnknownWait) && time.Since(began) < time.Minute {
-			w.Succeeded("a", "good")
+			w.RecordSuccess("a", "good")
 			time.Sleep(time.Second)
 		}
 		if took := time.Since(began); took != 27*time.Second {

@@ -21,7 +21,7 @@ func (s *Server) HandleStaticFiles(path string, handle func(http.ResponseWriter,
 }
 
 func (s *Server) customRoute(path string, handle func(http.ResponseWriter, *http.Request) error) *Route {
-	return s.Route([]string{http.MethodGet, http.MethodHead}, path, func(c *echo.Context) error {
+	return s.AddRoute([]string{http.MethodGet, http.MethodHead}, path, func(c *echo.Context) error {
 		c.Response().Header()["Cache-Control"] = ValueNoStore // handle may override this
 		return handle(c.Response(), c.Request())
 	})

@@ -28,7 +28,7 @@ func (s *Server) ready(c *echo.Context) error {
 	checks := s.config.Checks()
 	if !readiness.WantsJSON(c.Request()) {
 		if err := checks.Err(); err != nil {
-			return NotReady(err)
+			return NewNotReadyError(err)
 		}
 		if err := CheckPreconditions(c.Request()); err != nil {
 			return err
@@ -40,7 +40,7 @@ func (s *Server) ready(c *echo.Context) error {
 }
 
 func (s *Server) registerReadiness() {
-	rt := s.Route([]string{http.MethodGet, http.MethodHead}, wire.PathReady, s.ready)
+	rt := s.AddRoute([]string{http.MethodGet, http.MethodHead}, wire.PathReady, s.ready)
 	rt.unlimited = true
 
 	// HAProxy probes with OPTIONS by default. So OPTIONS fails like GET when the server is not ready, except for a browser's
@@ -53,7 +53,7 @@ func (s *Server) registerReadiness() {
 
 		describeRequest(c, rt)
 		if err := s.config.Checks().Err(); err != nil {
-			s.reply(c, rt, NotReady(err))
+			s.reply(c, rt, NewNotReadyError(err))
 			return nil
 		}
 		return preflight(c)

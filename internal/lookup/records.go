@@ -74,8 +74,8 @@ func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Requi
 	return s.send(c, a, at)
 }
 
-// IDParam returns the identifier in the path. The error's kind is Invalid.
-func IDParam(c *echo.Context) (registry.ID, error) {
+// ParseIDParam returns the identifier in the path. The error's kind is Invalid.
+func ParseIDParam(c *echo.Context) (registry.ID, error) {
 	did, err := didParam(c)
 	if err != nil {
 		return "", err

@@ -282,7 +282,7 @@ func (b *Batch) renderChunk(part *chunk) {
 	s.WorkerTokens <- struct{}{} // shared by all batches, to leave CPU time for other requests
 	defer func() { <-s.WorkerTokens }()
 	defer s.Throttle.PauseIfOverloaded(time.Now())
-	var source Viewer = s.records // convert the interface once, not per line
+	var source RecordViewer = s.records // convert the interface once, not per line
 	for len(part.ids) > 0 && len(*part.out) < ChunkBytes {
 		*part.out = b.AppendLine(*part.out, part.ids[0], source)
 		part.ids = part.ids[1:]
@@ -291,7 +291,7 @@ func (b *Batch) renderChunk(part *chunk) {
 
 // AppendLine looks up did in the cache or else in source, and appends the result as a wire.ResolveLine. It is safe for concurrent
 // use. It turns a panic into an error line, because a panic outside the handler's goroutine would crash the process.
-func (b *Batch) AppendLine(dst []byte, did string, source Viewer) (out []byte) {
+func (b *Batch) AppendLine(dst []byte, did string, source RecordViewer) (out []byte) {
 	s := b.handlers
 	start := len(dst)
 	defer func() {

@@ -26,9 +26,9 @@ type Route struct {
 	unlimited bool     // exempt from the rate limit and the memory budget, for monitoring
 }
 
-// Route registers a handler for path. It wraps the handler once, instead of using middleware, because Echo rebuilds its
+// AddRoute registers a handler for path. It wraps the handler once, instead of using middleware, because Echo rebuilds its
 // middleware chain for every request.
-func (s *Server) Route(methods []string, path string, handle echo.HandlerFunc) *Route {
+func (s *Server) AddRoute(methods []string, path string, handle echo.HandlerFunc) *Route {
 	r := &Route{name: path, methods: methods, handle: handle, cost: requestCost, metrics: s.metrics.route(path)}
 	s.routes = append(s.routes, r)
 	wrapped := s.wrap(r)

@@ -82,20 +82,20 @@ func (s *Server) registerReads() {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}
 
-	s.Route(get, wire.PathIdentifiers+"*", s.resolves.identifier).Vary = valueVaryAccept
-	s.Route(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.resolves.identifierMissing).Vary = valueVaryAccept
-	s.Route(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).Vary = valueVaryAccept
-	s.Route(get, wire.PathRecords+":did", s.resolves.record)
-	s.Route(get, wire.PathRecords+":did"+wire.SuffixJWKS, s.resolves.jwks)
-	s.Route(post, wire.PathResolve, batchResolver{s.resolves, AsNDJSON}.resolveBatch).Vary = ValueVaryCoding
-	s.Route(post, wire.PathResolve+wire.SuffixJSON, batchResolver{s.resolves, AsPlainJSON}.resolveBatch).Vary = ValueVaryCoding
+	s.AddRoute(get, wire.PathIdentifiers+"*", s.resolves.identifier).Vary = valueVaryAccept
+	s.AddRoute(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.resolves.identifierMissing).Vary = valueVaryAccept
+	s.AddRoute(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).Vary = valueVaryAccept
+	s.AddRoute(get, wire.PathRecords+":did", s.resolves.record)
+	s.AddRoute(get, wire.PathRecords+":did"+wire.SuffixJWKS, s.resolves.jwks)
+	s.AddRoute(post, wire.PathResolve, batchResolver{s.resolves, AsNDJSON}.resolveBatch).Vary = ValueVaryCoding
+	s.AddRoute(post, wire.PathResolve+wire.SuffixJSON, batchResolver{s.resolves, AsPlainJSON}.resolveBatch).Vary = ValueVaryCoding
 
-	s.Route(get, wire.PathOpenAPI, s.resolves.openAPI).Vary = ValueVaryCoding
-	s.Route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
-	s.Route(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
-	s.Route(get, wire.PathLive, s.live).unlimited = true
+	s.AddRoute(get, wire.PathOpenAPI, s.resolves.openAPI).Vary = ValueVaryCoding
+	s.AddRoute(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
+	s.AddRoute(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
+	s.AddRoute(get, wire.PathLive, s.live).unlimited = true
 	s.registerReadiness()
-	metrics := s.Route(get, wire.PathMetrics, s.serveMetrics())
+	metrics := s.AddRoute(get, wire.PathMetrics, s.serveMetrics())
 	metrics.unlimited = true
 	metrics.Vary = ValueVaryAcceptAndCoding
 }

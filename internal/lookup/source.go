@@ -12,7 +12,7 @@ import (
 // RecordSource supplies records to the read handlers. A node's implementation reads the local replica. A resolver's
 // implementation fetches and verifies the records.
 type RecordSource interface {
-	Viewer
+	RecordViewer
 
 	// ReadBarrier waits until the source is fresh enough, and returns the freshness headers.
 	ReadBarrier(context.Context, RequiredFreshness) (AsOf, error)
@@ -33,8 +33,8 @@ type RecordSource interface {
 	BatchHandler(url.Values) (BatchHandler, error)
 }
 
-// Viewer looks up records.
-type Viewer interface {
+// RecordViewer looks up records.
+type RecordViewer interface {
 	// View returns the record that the query selects. Its errors have a registry.Kind.
 	View(*http.Request, Query) (*view.Record, error)
 }

@@ -25,8 +25,8 @@ var openAPI []byte
 // live serves GET /livez. Any response shows that the process is serving requests.
 func (s *Resources) live(c *echo.Context) error { return WriteText(c, "ok\n") }
 
-// NotReady wraps the error "why" in an error of kind Unavailable, with the same RetryAfter.
-func NotReady(why error) error {
+// NewNotReadyError wraps the error "why" in an error of kind Unavailable, with the same RetryAfter.
+func NewNotReadyError(why error) error {
 	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.FromFormatArgs(why)}
 	if refusal, ok := errors.AsType[*registry.Error](why); ok {
 		unready.RetryAfter = refusal.RetryAfter

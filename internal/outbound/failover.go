@@ -30,7 +30,7 @@ const (
 // WrapWithFailover returns a failover transport, which moves away from a failing address. A plain http.Transport keeps its
 // connections after a 503, so it would never try a host's other addresses, or notice a DNS change.
 //
-// After a 502, 503 or 504, a request without a response, or a call to ReportWrongServer, later requests to that host use a new
+// After a 502, 503 or 504, a request without a response, or a call to ResetPoolAfterWrongServer, later requests to that host use a new
 // connection pool. If the host is an IP address, there is no other machine to try. Its pool is then replaced only after a missing
 // response, because a NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t must
 // dial with NewDialContextFunc or DialAny.
@@ -64,7 +64,7 @@ func (p *pool) avoided() []string {
 	return p.failed
 }
 
-// trip is the state of one round trip. It is stored in the request's context, where the dialer and ReportWrongServer find it.
+// trip is the state of one round trip. It is stored in the request's context, where the dialer and ResetPoolAfterWrongServer find it.
 type trip struct {
 	failover *failover
 	host     string
@@ -123,9 +123,9 @@ func IsSuccessfulAPIResponse(answer *http.Response) bool {
 	return answer.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// ReportWrongServer records that a response came from an unintended server, such as one at a host name's former address. With a
+// ResetPoolAfterWrongServer records that a response came from an unintended server, such as one at a host name's former address. With a
 // failover transport, later requests resolve the name again, and prefer its other addresses.
-func ReportWrongServer(answer *http.Response) {
+func ResetPoolAfterWrongServer(answer *http.Response) {
 	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()
 	}

@@ -81,7 +81,7 @@ func (r *replica) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 }
 
 func withoutProxy(config *tls.Config) *http.Transport {
-	t := New(config)
+	t := NewTransport(config)
 	t.Proxy = nil
 	return t
 }

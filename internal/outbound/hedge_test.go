@@ -63,7 +63,7 @@ func TestTransportSwitchesAddressAfterWrongServerIsReported(t *testing.T) {
 		defer CloseIdleConnections(transport)
 
 		response, first := reachedBy(t.Context(), transport)
-		ReportWrongServer(response)
+		ResetPoolAfterWrongServer(response)
 		if response, next := reachedBy(t.Context(), transport); response == nil || next == first {
 			t.Errorf("the next request has reached %q, want another address than %s", next, first)
 		}

@@ -23,9 +23,9 @@ const (
 	pingTimeout = 10 * time.Second
 )
 
-// New returns a transport for URLs that the user has configured. It takes its proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. If
+// NewTransport returns a transport for URLs that the user has configured. It takes its proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. If
 // config is nil, it trusts the system's CAs.
-func New(config *tls.Config) *http.Transport {
+func NewTransport(config *tls.Config) *http.Transport {
 	if config == nil {
 		config = new(tls.Config)
 	}
@@ -39,7 +39,9 @@ func New(config *tls.Config) *http.Transport {
 }
 
 // NewFailoverTransport returns WrapWithFailover(New(config)), for callers that do not customise the transport.
-func NewFailoverTransport(config *tls.Config) http.RoundTripper { return WrapWithFailover(New(config)) }
+func NewFailoverTransport(config *tls.Config) http.RoundTripper {
+	return WrapWithFailover(NewTransport(config))
+}
 
 // NewDialer returns the dialer that New uses. Its TCP keep-alive probes detect dead peers on HTTP/1.1, which has no ping.
 func NewDialer() *net.Dialer {

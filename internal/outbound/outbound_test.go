@@ -35,7 +35,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		server.StartTLS()
 		defer server.Close()
 
-		transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, ServerName: "example.com"})
+		transport := NewTransport(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, ServerName: "example.com"})
 		defer transport.CloseIdleConnections()
 
 		var dropping atomic.Bool

@@ -76,8 +76,8 @@ func (d *Disk) CorruptionError() error {
 	return d.damage
 }
 
-// ErrorState returns the current error, and a channel that is closed as soon as there is an error.
-func (d *Disk) ErrorState() (failing <-chan struct{}, err error) {
+// WriteFailure returns the current error, and a channel that is closed as soon as there is an error.
+func (d *Disk) WriteFailure() (failing <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.failing, d.err

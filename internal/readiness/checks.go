@@ -41,8 +41,8 @@ func (l Level) Check(name string, errs ...error) Check {
 	return Check{Name: name, Level: l, Problems: problems}
 }
 
-// CheckFromMessages is like Check, for plain messages without a cause code. It ignores empty strings.
-func (l Level) CheckFromMessages(name string, texts ...string) Check {
+// NewCheckFromMessages is like Check, for plain messages without a cause code. It ignores empty strings.
+func (l Level) NewCheckFromMessages(name string, texts ...string) Check {
 	c := l.Check(name)
 	for _, text := range texts {
 		if text != "" {
@@ -52,17 +52,17 @@ func (l Level) CheckFromMessages(name string, texts ...string) Check {
 	return c
 }
 
-// CheckWithProblemIf returns a check of this level. If the argument "wrong" is true, the check has one problem, with the given
+// NewConditionalCheck returns a check of this level. If the argument "wrong" is true, the check has one problem, with the given
 // text. Otherwise the check passes.
-func (l Level) CheckWithProblemIf(name string, wrong bool, text string) Check {
+func (l Level) NewConditionalCheck(name string, wrong bool, text string) Check {
 	if !wrong {
 		return l.Check(name)
 	}
-	return l.CheckFromMessages(name, text)
+	return l.NewCheckFromMessages(name, text)
 }
 
-// WithOwnAlert returns c with OwnAlert set.
-func (c Check) WithOwnAlert() Check {
+// WithoutWarningMetric returns c with OwnAlert set.
+func (c Check) WithoutWarningMetric() Check {
 	c.OwnAlert = true
 	return c
 }
@@ -92,8 +92,8 @@ func JoinProblems(problems []error) (all error) {
 	return all
 }
 
-// OperatorMessages returns the messages of all problems at the given level, including their private details.
-func (l List) OperatorMessages(level Level) (texts []string) {
+// DetailedMessages returns the messages of all problems at the given level, including their private details.
+func (l List) DetailedMessages(level Level) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {

@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	healthy  = List{Fail.Check("store", nil), Warn.CheckFromMessages("disk", ""), Warn.CheckWithProblemIf("zone", false, "old")}
-	degraded = List{Fail.Check("store"), Warn.CheckFromMessages("disk", "low", "slow").WithOwnAlert(), Note.CheckFromMessages("hint", "fine")}
-	failing  = List{Warn.CheckWithProblemIf("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
+	healthy  = List{Fail.Check("store", nil), Warn.NewCheckFromMessages("disk", ""), Warn.NewConditionalCheck("zone", false, "old")}
+	degraded = List{Fail.Check("store"), Warn.NewCheckFromMessages("disk", "low", "slow").WithoutWarningMetric(), Note.NewCheckFromMessages("hint", "fine")}
+	failing  = List{Warn.NewConditionalCheck("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
 )
 
 func ask(h http.Handler, method, target string) string {

@@ -33,15 +33,15 @@ func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Le
 	limit.Log(log, level, "request not answered", fields...)
 }
 
-// SetPlannedOutageFunc registers a function that reports whether the server is deliberately out of service, as during shutdown.
+// SetPlannedOutageDetector registers a function that reports whether the server is deliberately out of service, as during shutdown.
 // While it returns true, a 503 is logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
-func SetPlannedOutageFunc(w http.ResponseWriter, isPlanned func() bool) {
+func SetPlannedOutageDetector(w http.ResponseWriter, isPlanned func() bool) {
 	if res := find(w); res != nil {
 		res.isPlanned = isPlanned
 	}
 }
 
-// LogLevelForOutage returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageFunc), otherwise WARN.
+// LogLevelForOutage returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageDetector), otherwise WARN.
 func LogLevelForOutage(w http.ResponseWriter) slog.Level {
 	if res := find(w); res != nil && res.isPlanned != nil && res.isPlanned() {
 		return slog.LevelInfo

@@ -123,7 +123,7 @@ func Connect(o Options) (*Client, error) {
 // NewTransport returns an HTTP transport for an S3 server, using o.CAFile and o.Proxy.
 func NewTransport(o Options) (*http.Transport, error) {
 	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
-	t := outbound.New(nil)
+	t := outbound.NewTransport(nil)
 	t.ForceAttemptHTTP2 = false
 	t.DisableCompression = true
 	t.MaxIdleConnsPerHost = 256
@@ -151,4 +151,4 @@ func NewTransport(o Options) (*http.Transport, error) {
 	return t, nil
 }
 
-func (c *Client) CloseIdle() { outbound.CloseIdleConnections(c.failover) }
+func (c *Client) CloseIdleConnections() { outbound.CloseIdleConnections(c.failover) }

@@ -77,7 +77,7 @@ func (c *cloud) connect(t *testing.T) *Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(client.CloseIdle)
+	t.Cleanup(client.CloseIdleConnections)
 	return client
 }
 

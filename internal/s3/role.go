@@ -54,7 +54,7 @@ func (e roleError) Error() string {
 }
 
 func newRole() *role {
-	t := outbound.New(nil)
+	t := outbound.NewTransport(nil)
 	t.DisableKeepAlives = true // fetches are rare: keys last for an hour or more
 	return &role{client: &http.Client{Transport: agentTransport{t}}}
 }

@@ -194,8 +194,8 @@ func (h *HTTP) Checks() readiness.List {
 	}
 	list = append(list, h.parts.Checks()...)
 	return append(list,
-		readiness.Warn.CheckFromMessages("certificate", h.Listener.Certificate().ValidityWarning()),
-		readiness.Warn.CheckFromMessages("certificate-files", h.Listener.Certificate().ReloadWarning()))
+		readiness.Warn.NewCheckFromMessages("certificate", h.Listener.Certificate().ValidityWarning()),
+		readiness.Warn.NewCheckFromMessages("certificate-files", h.Listener.Certificate().ReloadWarning()))
 }
 
 // Probes returns a handler for the server's probes, which passes other requests to next. metrics may be nil.

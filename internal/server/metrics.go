@@ -24,7 +24,7 @@ func (h *HTTP) collect(s metric.Scrape) {
 	s.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(free))
 	if cert := h.Listener.Certificate(); cert != nil {
 		s.Gauge("dcann_certificate_expiry_timestamp_seconds", "When the first certificate of the HTTPS chain expires.",
-			float64(cert.Expires().Unix()), "certificate", "public")
+			float64(cert.ExpiryTime().Unix()), "certificate", "public")
 		s.Gauge("dcann_certificate_warning", "1 if a certificate in the chain is not valid, or expires soon.",
 			metric.BoolToFloat(cert.ValidityWarning() != ""), "certificate", "public")
 	}
@@ -36,9 +36,9 @@ func (h *HTTP) collect(s metric.Scrape) {
 	s.Counter("dcann_http_connections_closed_total", closedHelp, refused, "which", "new")
 }
 
-// OpenLastBackupTimestamp reads the time of the last good backup, and exports it as a metric. Each server with backups calls it
+// RegisterLastBackupMetric reads the time of the last good backup, and exports it as a metric. Each server with backups calls it
 // once.
-func (h *HTTP) OpenLastBackupTimestamp() *lastbackup.Timestamp {
+func (h *HTTP) RegisterLastBackupMetric() *lastbackup.Timestamp {
 	record := lastbackup.Open(h.Listener.DataDir())
 	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}
 	h.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.UnixSeconds))

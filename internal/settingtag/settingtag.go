@@ -67,7 +67,7 @@ func WithDefaults[T any](settings T) T {
 // decides whether 0 means the default or is a mistake.
 func Validate(settings any) error {
 	for _, f := range Fields(settings) {
-		isUnset := f.Value.IsZero() && f.HelpDescribesDefault()
+		isUnset := f.Value.IsZero() && f.HasDefaultInHelpText()
 		if !f.IsNumber() || isUnset || f.isOff() {
 			continue
 		}
@@ -78,9 +78,9 @@ func Validate(settings any) error {
 	return nil
 }
 
-// HelpDescribesDefault reports whether the help text states the default in words. The code that uses such a setting interprets 0
+// HasDefaultInHelpText reports whether the help text states the default in words. The code that uses such a setting interprets 0
 // itself.
-func (f Field) HelpDescribesDefault() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
+func (f Field) HasDefaultInHelpText() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
 
 // IsNumber reports whether the setting is a number, a size or a duration.
 func (f Field) IsNumber() bool { return f.Value.CanConvert(floatType) }

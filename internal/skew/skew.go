@@ -52,8 +52,8 @@ func (c *ServerClock) Now() (now time.Time, known bool) {
 	return time.Now().Add(*ahead), true
 }
 
-// Source provides a server's estimated time. It is a ServerClock, or a client that contains one.
-type Source interface {
+// ServerTimeSource provides a server's estimated time. It is a ServerClock, or a client that contains one.
+type ServerTimeSource interface {
 	Now() (now time.Time, known bool)
 }
 
@@ -64,7 +64,7 @@ type ClockComparison struct {
 }
 
 // CompareClocks compares this machine's current time, passed as "local", with the server's estimated time.
-func CompareClocks(local time.Time, server Source) ClockComparison {
+func CompareClocks(local time.Time, server ServerTimeSource) ClockComparison {
 	now, known := server.Now()
 	if !known || local.Sub(now).Abs() <= tolerance {
 		return ClockComparison{Local: local, Server: local}

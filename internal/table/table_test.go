@@ -171,7 +171,7 @@ func TestUTF8Detection(t *testing.T) {
 }
 
 func TestCellValueReplacesInvalidUTF8(t *testing.T) {
-	if got, want := CellValue(` "'caf`+"\xe9\""), "caf\uFFFD"; got != want {
+	if got, want := UnquoteCell(` "'caf`+"\xe9\""), "caf\uFFFD"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

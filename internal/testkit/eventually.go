@@ -16,7 +16,7 @@ const WaitTimeout = 90 * time.Second
 // Eventually waits until ok() returns true. After WaitTimeout, it fails t with a message that includes the description "what".
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	RetryUntilOK(t, ErrorUnless(what, ok))
+	RetryUntilOK(t, ConditionAsErrorFunc(what, ok))
 }
 
 // RetryUntilOK calls try() until it returns nil. After WaitTimeout, it fails t with the last error.
@@ -34,8 +34,8 @@ func RetryUntilOKWithin(t testing.TB, timeout time.Duration, try func() error) {
 	}
 }
 
-// ErrorUnless adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the "what" text.
-func ErrorUnless(what string, ok func() bool) func() error {
+// ConditionAsErrorFunc adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the "what" text.
+func ConditionAsErrorFunc(what string, ok func() bool) func() error {
 	return func() error {
 		if ok() {
 			return nil

@@ -30,9 +30,9 @@ func KeySeed(name string) []byte {
 	return seed[:]
 }
 
-// WithHighSSignature returns the compact form of an ES256 message, with its signature in high-S form. Most libraries produce a
+// EncodeWithHighSSignature returns the compact form of an ES256 message, with its signature in high-S form. Most libraries produce a
 // high-S signature half of the time.
-func WithHighSSignature(m jws.Message) string {
+func EncodeWithHighSSignature(m jws.Message) string {
 	header, payload, low := m.Parts()
 	s := new(big.Int).SetBytes(low[32:])
 	s.Sub(elliptic.P256().Params().N, s)

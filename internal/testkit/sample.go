@@ -13,9 +13,9 @@ func SetDeterministicRapidFlags(checks int) {
 	must(0, flag.Set("rapid.checks", strconv.Itoa(checks)))
 }
 
-// SetRapidChecks sets the number of cases that rapid.Check tries, until t ends. t must not be parallel, because rapid's flags are
+// SetRapidCaseCount sets the number of cases that rapid.Check tries, until t ends. t must not be parallel, because rapid's flags are
 // global.
-func SetRapidChecks(t *testing.T, checks int) {
+func SetRapidCaseCount(t *testing.T, checks int) {
 	before := flag.Lookup("rapid.checks").Value.String()
 	t.Cleanup(func() { must(0, flag.Set("rapid.checks", before)) })
 	must(0, flag.Set("rapid.checks", strconv.Itoa(checks)))

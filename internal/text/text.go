@@ -44,8 +44,8 @@ func EscapeLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// PrefixIfSet returns lead + s, or "" if s is empty.
-func PrefixIfSet(lead, s string) string {
+// PrefixIfNotEmpty returns lead + s, or "" if s is empty.
+func PrefixIfNotEmpty(lead, s string) string {
 	if s == "" {
 		return ""
 	}

@@ -27,8 +27,8 @@ func Replace(path string, content []byte, mode fs.FileMode) error {
 	return durable.WriteVia(path+TemporarySuffix, path, bytes.NewReader(content), mode)
 }
 
-// ReplaceOnFS is like Replace, on the given file system, such as a test's in-memory one.
-func ReplaceOnFS(on vfs.FS, path string, content []byte) error {
+// ReplaceFileOnFS is like Replace, on the given file system, such as a test's in-memory one.
+func ReplaceFileOnFS(on vfs.FS, path string, content []byte) error {
 	tmp := path + TemporarySuffix
 	f, err := on.Create(tmp, vfs.WriteCategoryUnspecified)
 	if err != nil {

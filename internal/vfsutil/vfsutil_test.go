@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// Directories and files created by MakeDir and ReplaceOnFS survive a power failure that loses all unsynced data.
+// Directories and files created by MakeDir and ReplaceFileOnFS survive a power failure that loses all unsynced data.
 func TestNewFilesAndDirectoriesSurvivePowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()
@@ -23,7 +23,7 @@ func TestNewFilesAndDirectoriesSurvivePowerFailure(t *testing.T) {
 	}
 
 	for _, content := range []string{"old", "new"} {
-		if err := ReplaceOnFS(disk, "a/b/c/file", []byte(content)); err != nil {
+		if err := ReplaceFileOnFS(disk, "a/b/c/file", []byte(content)); err != nil {
 			t.Fatal(err)
 		}
 		f, err := disk.CrashClone(vfs.CrashCloneCfg{}).Open("a/b/c/file")

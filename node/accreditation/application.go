@@ -44,7 +44,7 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := input.ExpectKind(history, registry.Organisation); err != nil {
+	if err := input.CheckRecordKind(history, registry.Organisation); err != nil {
 		return nil, nil, err
 	}
 
@@ -104,8 +104,8 @@ func lastAccredited(ctx context.Context, c *client.Client, history *registry.Rep
 	return last, nil
 }
 
-// Entry returns the application as a queue entry, without the results of the domain and look-alike checks.
-func (p *Application) Entry() *Entry {
+// AsQueueEntry returns the application as a queue entry, without the results of the domain and look-alike checks.
+func (p *Application) AsQueueEntry() *Entry {
 	shown := wire.Record{ID: p.Head.ID, Head: p.Head.Name, Seq: p.Head.Seq, Updated: p.updated,
 		Organisation: &p.Accreditation, AccreditedUses: p.uses}
 	return newEntry(shown, p.Head.Record)
@@ -164,7 +164,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 // lines returns Details as text.
 func (p *Application) lines() (lines []string) {
 	for _, d := range p.Details() {
-		lines = append(lines, line(d.Name, d.Value+text.PrefixIfSet("  <- ", d.Change)))
+		lines = append(lines, line(d.Name, d.Value+text.PrefixIfNotEmpty("  <- ", d.Change)))
 	}
 	return lines
 }
@@ -199,7 +199,7 @@ func (p *Application) Summary() string {
 
 // Describe lists the details that an approval would confirm, and flags those that have changed. epoch is the value of --epoch.
 func (p *Application) Describe(epoch uint64) []string {
-	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.PrefixIfSet(": ", p.Accreditation.Reason))}
+	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.PrefixIfNotEmpty(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
 	if p.handedIn {
 		lines = append(lines, describeHandedIn(p.Head))
@@ -246,8 +246,8 @@ func (p *Application) MayBeSold() bool {
 	return hasOtherIdentity(p.records, p.Head.Record)
 }
 
-// MayBeSoldReason explains why MayBeSold is true.
-func (p *Application) MayBeSoldReason() string {
+// DescribeIdentityChange explains why MayBeSold is true.
+func (p *Application) DescribeIdentityChange() string {
 	if p.accredited == nil {
 		return "the organisation's name, LEI or jurisdiction may have changed since its last accreditation"
 	}
@@ -267,8 +267,8 @@ func sameLegalIdentity(a, b *registry.Record) bool {
 	return a.Name == b.Name && a.LEI == b.LEI && a.Jurisdiction == b.Jurisdiction
 }
 
-// CheckName rejects a deceptive name. A registry can hold such names, because earlier cluster versions accepted them.
-func CheckName(name string) error {
+// CheckNameIsNotDeceptive rejects a deceptive name. A registry can hold such names, because earlier cluster versions accepted them.
+func CheckNameIsNotDeceptive(name string) error {
 	if err := names.Check(name); err != nil {
 		return fmt.Errorf("the name %q could deceive: %w; "+
 			"accredit the organisation once it has changed its name (dcann org update --name)", name, err)

@@ -156,7 +156,7 @@ func NewDecisionFile(policy registry.Policy, decisions []Decision) (*DecisionFil
 		case d.Public && (d.HandedIn || !IsApplicant(d.Accreditation)):
 			err = errors.New("only a first application can be declined in the registry")
 		case d.Verdict == Approved:
-			err = CheckName(head.Record.Name)
+			err = CheckNameIsNotDeceptive(head.Record.Name)
 		}
 		if err == nil {
 			err = names.CheckText(d.Reason)

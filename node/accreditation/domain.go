@@ -139,7 +139,7 @@ func (d *DomainChecker) read(ctx context.Context, id registry.ID, url string) (d
 func fetchDomainFile(ctx context.Context, env DomainOptions, id registry.ID, url string, config *tls.Config) ([]byte, error) {
 	transport := env.NewGuardedTransport(config)
 	if env.AllowPrivate {
-		transport = outbound.New(config)
+		transport = outbound.NewTransport(config)
 	}
 	if id.Country().UserAssigned() {
 		transport = fetch.WithLocalhost(transport)

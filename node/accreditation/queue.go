@@ -168,9 +168,9 @@ func CompareOldestFirst(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 
-// PendingEntries returns the entries that await a decision, oldest first, and fills in their look-alikes. The argument must be
+// PendingEntriesWithLookAlikes returns the entries that await a decision, oldest first, and fills in their look-alikes. The argument must be
 // the result of ListOrganisations.
-func (x LookAlikeIndex) PendingEntries(all []*Entry) (waiting []*Entry) {
+func (x LookAlikeIndex) PendingEntriesWithLookAlikes(all []*Entry) (waiting []*Entry) {
 	for _, e := range all {
 		if e.Waits != "" {
 			e.Alike = x.Find(e)

@@ -19,7 +19,7 @@ func (c *country) queue() []*accreditation.Entry {
 	c.t.Helper()
 	all, err := accreditation.ListOrganisations(c.t.Context(), c.client, nil)
 	c.must(err)
-	return accreditation.NewLookAlikeIndex(all).PendingEntries(all)
+	return accreditation.NewLookAlikeIndex(all).PendingEntriesWithLookAlikes(all)
 }
 
 // expectWaiting checks the number of applications in the queue and in the node's metrics.

@@ -207,7 +207,7 @@ func TestApprovalRoute(t *testing.T) {
 			body := wire.Approval{Operation: operation, Status: rogue.Must(content.Sign(f.accreditation)).Compact()}
 			return f.post(wire.PathApprovals, wire.TypeJSON, rogue.Must(wire.Encode(body)))
 		}
-		high := testkit.WithHighSSignature(update.Message()) + "~"
+		high := testkit.EncodeWithHighSSignature(update.Message()) + "~"
 		for want, a := range map[string]answer{
 			"approves another operation":            send(high, vault.head, registry.OrgActive),
 			"expected active":                       send(high, update.Name, registry.OrgSuspended),

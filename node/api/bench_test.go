@@ -424,5 +424,5 @@ func passportCount(def int) int {
 	if n, err := strconv.Atoi(os.Getenv("DCANN_BENCH_PASSPORTS")); err == nil && n > 0 {
 		return n
 	}
-	return testkit.BenchSize(def, 1000)
+	return testkit.BenchmarkProblemSize(def, 1000)
 }

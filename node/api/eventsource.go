@@ -22,10 +22,10 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 	return fmt.Appendf(dst, "retry: %d\n", after.Milliseconds())
 }
 
-// BodyForEventSourceReconnect returns a text/event-stream body that makes an EventSource reconnect later. The caller sends this body in
+// EventSourceRetryBody returns a text/event-stream body that makes an EventSource reconnect later. The caller sends this body in
 // place of the problem document. The problem's detail appears in the body as a comment. The result is nil if r is not from an
 // EventSource, or if the problem is permanent.
-func BodyForEventSourceReconnect(r *http.Request, problem wire.Problem) []byte {
+func EventSourceRetryBody(r *http.Request, problem wire.Problem) []byte {
 	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
 	if !temporary || r.URL.Path != wire.PathEvents || !lookup.PrefersServerSentEvents(r.Header["Accept"]) {
 		return nil

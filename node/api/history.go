@@ -20,7 +20,7 @@ type recordHandlers struct{ *localState }
 // recovery has undone.
 func (s recordHandlers) history(c *echo.Context) error {
 	r := c.Request()
-	id, err := lookup.IDParam(c)
+	id, err := lookup.ParseIDParam(c)
 	if err != nil {
 		return err
 	}

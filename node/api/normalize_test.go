@@ -30,13 +30,13 @@ func TestHighSSignatureIsAcceptedAndStoredAsLowS(t *testing.T) {
 		// Send an operation with a high-S signature, alone and in a batch. The same operation with a low-S signature is then a
 		// duplicate.
 		alone := vault.sign(nil)
-		f.post(wire.PathOperations, wire.TypeOperation, []byte(testkit.WithHighSSignature(alone.Message())+"~")).want(t, http.StatusCreated)
+		f.post(wire.PathOperations, wire.TypeOperation, []byte(testkit.EncodeWithHighSSignature(alone.Message())+"~")).want(t, http.StatusCreated)
 		f.post(wire.PathOperations, wire.TypeOperation, alone.Bytes()).want(t, http.StatusOK)
 
 		vault.head = alone.Name
 		vault.seq++
 		batched := vault.sign(nil)
-		f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", testkit.WithHighSSignature(batched.Message())+"~")).want(t, http.StatusOK)
+		f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", testkit.EncodeWithHighSSignature(batched.Message())+"~")).want(t, http.StatusOK)
 
 		history := string(f.get(wire.RecordPath(vault.id) + wire.SuffixOperations).body)
 		for _, op := range []*registry.Operation{alone, batched} {
@@ -49,10 +49,10 @@ func TestHighSSignatureIsAcceptedAndStoredAsLowS(t *testing.T) {
 		now := time.Now().Unix()
 		alice, strands := f.passport(vault)
 		content := registry.AcceptanceContent{Iss: vault.id, Sub: alice.id, Strand: strands[0].Digest, Accepted: new(true), Iat: now}
-		acceptance := testkit.WithHighSSignature(rogue.Must(content.Sign(signer, "p256")))
+		acceptance := testkit.EncodeWithHighSSignature(rogue.Must(content.Sign(signer, "p256")))
 		f.post(wire.PathAcceptances, wire.TypeStatement, []byte(acceptance)).want(t, http.StatusCreated)
 
-		ask := testkit.WithHighSSignature(rogue.Must(registry.AskContent{Iss: vault.id, Aud: country, Iat: now}.Sign(rotation)))
+		ask := testkit.EncodeWithHighSSignature(rogue.Must(registry.AskContent{Iss: vault.id, Aud: country, Iat: now}.Sign(rotation)))
 		f.post(wire.RecordPath(vault.id)+wire.SuffixPrivate, wire.TypeStatement, []byte(ask)).want(t, http.StatusOK)
 	})
 }
@@ -60,7 +60,7 @@ func TestHighSSignatureIsAcceptedAndStoredAsLowS(t *testing.T) {
 func TestSignatureNormalizationLeavesBundleUnchanged(t *testing.T) {
 	t.Parallel()
 	m := rogue.Must(jws.Sign(testkit.NewKeyWithAlgorithm(jws.ES256), "k", "t", []byte("{}")))
-	high := testkit.WithHighSSignature(m)
+	high := testkit.EncodeWithHighSSignature(m)
 	fill := strings.NewReplacer("HIGH", high, "LOW", m.Compact(), "ESCAPED", strings.ReplaceAll(high, ".", `\u002e`)).Replace
 
 	for body, want := range map[string]string{

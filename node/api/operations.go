@@ -142,7 +142,7 @@ func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.S
 
 	s.parseTokens <- struct{}{}
 	defer func() { <-s.parseTokens }()
-	return state.Parse(command, normalize(raw))
+	return state.ParseSigned(command, normalize(raw))
 }
 
 // submit submits an object to the cluster, and enforces the per-address limit on creating records. A creation that fails, or that

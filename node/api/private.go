@@ -21,7 +21,7 @@ const paramEarlier = "earlier"
 // private handles POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
 // private ones. The body is a request signed by the holder (registry.Ask). The response is never cached.
 func (s recordHandlers) private(c *echo.Context) error {
-	id, err := lookup.IDParam(c)
+	id, err := lookup.ParseIDParam(c)
 	if err != nil {
 		return err
 	}

@@ -151,7 +151,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 
 // recordBundle handles GET and POST /v1/records/{did}/bundle. For a record that does not exist, the bundle proves its absence.
 func (s proofHandlers) recordBundle(c *echo.Context) error {
-	id, err := lookup.IDParam(c)
+	id, err := lookup.ParseIDParam(c)
 	if err != nil {
 		return err
 	}

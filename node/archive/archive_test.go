@@ -81,7 +81,7 @@ func archiveOf(t testing.TB, files map[string]string) []byte {
 	t.Helper()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", files)
-	src, err := New(fs, "from", testHeader())
+	src, err := NewSourceDir(fs, "from", testHeader())
 	must(t, err)
 	var b bytes.Buffer
 	n, err := src.WriteTo(&b)
@@ -144,7 +144,7 @@ func TestSourceReadersAreIndependent(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())
-	src, err := New(fs, "from", testHeader())
+	src, err := NewSourceDir(fs, "from", testHeader())
 	must(t, err)
 
 	want := archiveOf(t, sampleFiles())
@@ -172,7 +172,7 @@ func TestReceivedPebbleCheckpointCanBeOpened(t *testing.T) {
 	}
 	must(t, errors.Join(db.Flush(), db.Checkpoint(filepath.Join(dir, "checkpoint")), db.Close()))
 
-	src, err := New(vfs.Default, filepath.Join(dir, "checkpoint"), testHeader())
+	src, err := NewSourceDir(vfs.Default, filepath.Join(dir, "checkpoint"), testHeader())
 	must(t, err)
 	r := src.Reader()
 	_, err = Receive(vfs.Default, r, filepath.Join(dir, "to"), Limits{}, nil)
@@ -199,7 +199,7 @@ func TestPackageCommentExampleMatchesRealArchive(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", map[string]string{"a": "hi\n"})
-	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", ClusterVersion: 1,
+	src, err := NewSourceDir(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", ClusterVersion: 1,
 		Index: 9, Term: 2, Position: 6, StateHash: "00ff",
 		Configuration: []byte("cfg"), ConfigurationIndex: 1, Created: time.Unix(1790000000, 0)})
 	must(t, err)
@@ -257,12 +257,12 @@ func TestNewRejectsInvalidDirectoryOrHeader(t *testing.T) {
 			if c.header != nil {
 				c.header(&h)
 			}
-			if _, err := New(fs, "from", h); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := NewSourceDir(fs, "from", h); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want an error about %q", err, c.want)
 			}
 		})
 	}
-	if _, err := New(vfs.NewMem(), "nowhere", testHeader()); !errors.Is(err, os.ErrNotExist) {
+	if _, err := NewSourceDir(vfs.NewMem(), "nowhere", testHeader()); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing directory: got %v, want ErrNotExist", err)
 	}
 }
@@ -274,7 +274,7 @@ func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 	for name, text := range map[string]string{"shorter": "o", "longer": "one more"} {
 		fs := vfs.NewMem()
 		writeFiles(t, fs, "from", sampleFiles())
-		src, err := New(fs, "from", testHeader())
+		src, err := NewSourceDir(fs, "from", testHeader())
 		must(t, err)
 		writeFiles(t, fs, "from", map[string]string{"000001.sst": text})
 		if _, err := src.WriteTo(io.Discard); err == nil || !strings.Contains(err.Error(), "000001.sst") {
@@ -286,7 +286,7 @@ func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 	names := slices.Sorted(maps.Keys(sampleFiles()))
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())
-	src, err := New(fs, "from", testHeader())
+	src, err := NewSourceDir(fs, "from", testHeader())
 	must(t, err)
 	must(t, fs.Remove("from/"+names[2]))
 	if _, err := src.WriteTo(io.Discard); !errors.Is(err, os.ErrNotExist) {

@@ -2,7 +2,7 @@
 // receiver gets the whole directory, byte for byte, or nothing. A leader streams a snapshot of its
 // state to a follower this way, and an operator's backup has the same format. The package does not interpret the files.
 //
-//	src, err := archive.New(fs, snapshot, header)   // src.Size() is exact before a byte is read
+//	src, err := archive.NewSourceDir(fs, snapshot, header)   // src.Size() is exact before a byte is read
 //	src.WriteTo(w)                                  // or src.Reader()
 //	header, err := archive.Receive(fs, r, dir, archive.Limits{}, nil)
 //

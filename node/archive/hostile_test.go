@@ -375,7 +375,7 @@ func FuzzReceive(f *testing.F) {
 				t.Fatalf("an accepted archive leaves %v, %v, want one directory", names, err)
 			}
 
-			src, err := New(fs, "to", h)
+			src, err := NewSourceDir(fs, "to", h)
 			must(t, err)
 			var again bytes.Buffer
 			_, err = src.WriteTo(&again)
@@ -408,7 +408,7 @@ func BenchmarkSHA256(b *testing.B) {
 func BenchmarkArchive(b *testing.B) {
 	fs := vfs.NewMem()
 	writeFiles(b, fs, "from", map[string]string{"a": string(make([]byte, 8<<20)), "b": string(make([]byte, 8<<20))})
-	src, err := New(fs, "from", testHeader())
+	src, err := NewSourceDir(fs, "from", testHeader())
 	must(b, err)
 
 	b.Run("write", func(b *testing.B) {

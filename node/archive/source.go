@@ -24,9 +24,9 @@ type SourceDir struct {
 	size   int64
 }
 
-// New lists the files of dir, which must have no subdirectories, and sets h.Files. It does not read the files
+// NewSourceDir lists the files of dir, which must have no subdirectories, and sets h.Files. It does not read the files
 // yet.
-func New(fs vfs.FS, dir string, h Header) (*SourceDir, error) {
+func NewSourceDir(fs vfs.FS, dir string, h Header) (*SourceDir, error) {
 	names, err := fs.List(dir)
 	if err != nil {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)

@@ -45,7 +45,7 @@ func TestUnknownTimestampSurvivesRoundTrip(t *testing.T) {
 	writeFiles(t, fs, "from", sampleFiles())
 	header := testHeader()
 	header.AsOf = new(time.Time)
-	src, err := New(fs, "from", header)
+	src, err := NewSourceDir(fs, "from", header)
 	must(t, err)
 	var stream bytes.Buffer
 	_, err = src.WriteTo(&stream)

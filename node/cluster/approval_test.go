@@ -42,7 +42,7 @@ func (r renaming) status(status registry.OrgStatus, head registry.OpID, key jws.
 
 func (r renaming) approvalBy(key jws.Signer, at time.Time) registry.Signed {
 	body := wire.Approval{Operation: string(r.update.Bytes()), Status: string(r.status(registry.OrgActive, r.update.Name, key, at))}
-	return rogue.Must(state.Parse(state.ApprovalCommandType, rogue.Must(wire.Encode(body))))
+	return rogue.Must(state.ParseSigned(state.ApprovalCommandType, rogue.Must(wire.Encode(body))))
 }
 
 func (r renaming) approval() registry.Signed { return r.approvalBy(accreditation(), time.Now()) }

@@ -31,7 +31,7 @@ type Cluster struct {
 	participation *lifecycle.RaftParticipation
 	raft          *lifecycle.Raft
 	transport     *transport.BaseTransport
-	data          *startup.Data
+	data          *startup.NodeStorage
 	others        *startup.Peers
 	machine       *fsm.Machine
 
@@ -51,7 +51,7 @@ type Cluster struct {
 	transferWatch *handover.TransferWatchdog
 	handover      *handover.Coordinator
 	stepDown      *handover.StepDownController
-	candidacy     *handover.Candidacy
+	candidacy     *handover.CandidacyGuard
 	earlyElection *handover.EarlyElection
 	self          *membership.OwnMembership
 	duplicates    *membership.DuplicateDetector
@@ -66,7 +66,7 @@ type Cluster struct {
 	comparer      *maintenance.StateComparer
 	signer        *publish.Signer
 	witnessProbe  *publish.WitnessProbe
-	objections    *publish.Objections
+	objections    *publish.WitnessObjections
 	publisher     *publish.Publisher
 	sealer        *publish.Sealer
 
@@ -105,10 +105,10 @@ func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, 
 	return result, c.withNetworkCause(err)
 }
 
-// ExpectWrite announces a write that is about to be parsed and have its signature verified. While many writes are announced, the
+// AnnouncePendingWrite announces a write that is about to be parsed and have its signature verified. While many writes are announced, the
 // leader delays its next batch to include them. The caller must call the returned function exactly once, even if the write is
 // invalid, and must do so before it calls Submit.
-func (c *Cluster) ExpectWrite() (parsed func()) {
+func (c *Cluster) AnnouncePendingWrite() (parsed func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
 	return backlog.done
@@ -245,7 +245,7 @@ func (c *Cluster) WitnessObjections() []logsigner.Objection {
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
 // OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It returns
-// the errors of logsigner.Objections.Overrule.
+// the errors of logsigner.ObjectionStore.Overrule.
 //
 // The special name wire.OverruleBackups instead lifts the hold that CheckNotBehindBackups reports. That affects only this node, and
 // needs no leader.

@@ -303,7 +303,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 			return ok && !due.After(time.Now())
 		})
 
-		n.sealer.Step(t.Context())
+		n.sealer.PublishAndProposeSeal(t.Context())
 		if n.Err() != nil {
 			t.Errorf("the sole voter exited at a seal with %v, want it to keep running", n.Err())
 		}

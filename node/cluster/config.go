@@ -165,7 +165,7 @@ type Config struct {
 	// error. It must not block. The default returns nil.
 	NetFault func() error
 
-	// Profile describes this node for Cluster.Profiles. It may be nil.
+	// Profile describes this node for Cluster.FetchNodeProfiles. It may be nil.
 	Profile func() peerrpc.NodeProfile
 
 	// Address is where the other nodes reach this node, host:port. It is needed with Net.
@@ -186,7 +186,7 @@ type Config struct {
 	LogSigner *logsigner.Signer
 
 	// Witnesses returns the trust file that lists the witnesses to ask for cosignatures, or nil if there are none;
-	// see logsigner.NewWitnesses. It returns the same value until the list changes. Default: no witnesses.
+	// see logsigner.NewWitnessClient. It returns the same value until the list changes. Default: no witnesses.
 	// QuorumWait is how long a checkpoint waits for a quorum of cosignatures.
 	Witnesses  func(registry.Country) (*proof.Trust, http.RoundTripper)
 	QuorumWait time.Duration
@@ -321,14 +321,14 @@ func (c Config) validateNodes() error {
 	if err := self.Validate(); err != nil {
 		return fmt.Errorf("cluster: Address: %w", err)
 	}
-	if err := CheckNodes(c.Nodes, c.Name, c.Replica); err != nil {
+	if err := ValidateFoundingMembers(c.Nodes, c.Name, c.Replica); err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
 	return nil
 }
 
-// CheckNodes validates a list of founding members (Config.Nodes) for the node called name.
-func CheckNodes(nodes []peerrpc.Peer, name string, replica bool) error {
+// ValidateFoundingMembers validates a list of founding members (Config.Nodes) for the node called name.
+func ValidateFoundingMembers(nodes []peerrpc.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
 		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +
 			"on a node that joins later, some current members")

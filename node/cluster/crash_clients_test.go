@@ -191,7 +191,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 	switch {
 	// After a power failure, or if the write may have reached a leader, the client cannot know the outcome.
 	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, peerrpc.ErrNoLeader):
-		e.Outcome, e.Return = history.Unknown, history.NeverReturned
+		e.Outcome, e.Return = history.Unknown, history.UnknownReturnTime
 		sim.counts.unknown.Add(1)
 	case err == nil:
 		e.Outcome = history.OK

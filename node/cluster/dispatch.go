@@ -26,58 +26,58 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	switch method {
 	// Writes and reads.
 	case peerrpc.MethodSubmit:
-		return peerrpc.Respond(ctx, request, c.writes.handleSubmit)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.writes.handleSubmit)
 	case peerrpc.MethodReadIndex:
-		return peerrpc.Respond(ctx, request, c.reads.handleReadIndex)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.reads.handleReadIndex)
 	case peerrpc.MethodConfirmLeadership:
-		return peerrpc.Respond(ctx, request, c.reads.handleConfirm)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.reads.handleConfirm)
 
 	// Status and health.
 	case peerrpc.MethodFollowerReport:
-		return peerrpc.Respond(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
 			reply, err := c.follower.handleReport(from, r)
 			reply.SplitWarning = c.others.SplitBrainWarning()
 			return reply, err
 		})
 	case peerrpc.MethodPing:
-		return peerrpc.Respond(ctx, request, func(_ context.Context, r health.PingRequest) (health.PingReply, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(_ context.Context, r health.PingRequest) (health.PingReply, error) {
 			return c.follower.handlePing(from, r), nil
 		})
 	case peerrpc.MethodOverview:
-		return peerrpc.Respond(ctx, request, func(context.Context, peerrpc.EmptyMessage) (wire.Overview, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(context.Context, peerrpc.EmptyMessage) (wire.Overview, error) {
 			return c.localOverview(), nil
 		})
 
 	// Membership.
 	case peerrpc.MethodHello:
-		return peerrpc.Respond(ctx, request, func(_ context.Context, r startup.HelloRequest) (startup.HelloReply, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(_ context.Context, r startup.HelloRequest) (startup.HelloReply, error) {
 			return c.handleHello(from, r)
 		})
 	case peerrpc.MethodAdmit:
-		return peerrpc.Respond(ctx, request, func(ctx context.Context, r startup.AdmitRequest) (startup.AdmitReply, error) {
-			return c.changer.Admit(ctx, from, r.ProcessID)
+		return peerrpc.ServeEncodedRequest(ctx, request, func(ctx context.Context, r startup.AdmitRequest) (startup.AdmitReply, error) {
+			return c.changer.ReadmitAsNonvoter(ctx, from, r.ProcessID)
 		})
 	case peerrpc.MethodMembership:
-		return peerrpc.Respond(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.EmptyMessage, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.EmptyMessage, error) {
 			return peerrpc.EmptyMessage{}, c.changer.Handle(ctx, from, r)
 		})
 
 	// Snapshots.
 	case peerrpc.MethodOfferSnapshot:
-		return peerrpc.Respond(ctx, request, c.handleOffer)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.handleOffer)
 
 	// Comparing states and logs.
 	case peerrpc.MethodCheck:
-		return peerrpc.Respond(ctx, request, c.comparer.HandleCheckRequest)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.comparer.HandleComparisonRequest)
 	case peerrpc.MethodStateHash:
-		return peerrpc.Respond(ctx, request, c.hasher.HandleHashRequest)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.hasher.HandleHashRequest)
 	case peerrpc.MethodStateDiffers:
-		return peerrpc.Respond(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.EmptyMessage, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.EmptyMessage, error) {
 			c.comparer.HandleStateMismatch(from, r)
 			return peerrpc.EmptyMessage{}, nil
 		})
 	case peerrpc.MethodLogRoot:
-		return peerrpc.Respond(ctx, request, c.publisher.HandleRootRequest)
+		return peerrpc.ServeEncodedRequest(ctx, request, c.publisher.HandleRootHashRequest)
 	}
 	return nil, peerrpc.UnknownMethodError(method)
 }

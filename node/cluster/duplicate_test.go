@@ -19,7 +19,7 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 		name := f.followers(leader)[0]
 
 		// The leader calls Admit when a node without data requests admission.
-		if _, err := leader.changer.Admit(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
+		if _, err := leader.changer.ReadmitAsNonvoter(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("admitting a duplicate of %s: got %v, want Forbidden", name, err)
 		}
 

@@ -75,7 +75,7 @@ func (l *leadership) establish() {
 
 	l.current.Store(&lifecycle.LeaderTerm{Term: term})
 	l.hasLed.Store(true)
-	l.self.RefreshIsSoleVoter(l.hasLed.Load())
+	l.self.RefreshSoleVoterStatus(l.hasLed.Load())
 }
 
 // awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is correct. With a
@@ -120,7 +120,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 			return false
 		}
 		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap means a process pause, and adds only maxGap to the time waited
-		if waited.Lap(time.Now(), maxGap) > l.cfg.ReportWait {
+		if waited.UpdateElapsed(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}
 		if !l.life.Sleep(tickInterval) {

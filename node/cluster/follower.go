@@ -31,7 +31,7 @@ type follower struct {
 	cfg          *Config
 	life         *lifecycle.Lifetime
 	raft         *lifecycle.Raft
-	data         *startup.Data
+	data         *startup.NodeStorage
 	others       *startup.Peers
 	machine      *fsm.Machine
 	leadership   *leadership
@@ -41,7 +41,7 @@ type follower struct {
 	clocks       *health.Clocks
 	health       *health.Monitor
 	witnessProbe *publish.WitnessProbe
-	candidacy    *handover.Candidacy
+	candidacy    *handover.CandidacyGuard
 	election     *handover.EarlyElection
 	self         *membership.OwnMembership
 	duplicates   *membership.DuplicateDetector
@@ -72,8 +72,8 @@ func (f *follower) tick() {
 	now := f.clocks.Instant()
 	f.countPause(now)
 
-	f.self.RefreshIsSoleVoter(f.leadership.hasLed.Load())
-	f.self.RefreshIsRemoved()
+	f.self.RefreshSoleVoterStatus(f.leadership.hasLed.Load())
+	f.self.RefreshRemovalStatus()
 	f.recent.Record(f.raft.Members())
 	f.freshness.recordApplied(f.machine.AppliedIndex())
 

@@ -27,7 +27,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		time.Sleep(n1.cfg.ReportWait) // lets the leader's last report request to n2 expire
 		n2 := f.injectFaultUntilDetected("n2", diskLow)
-		if w := n2.FaultWarnings(); n2.Ready() != nil || len(w) != 1 ||
+		if w := n2.HealthWarnings(); n2.Ready() != nil || len(w) != 1 ||
 			!strings.Contains(w[0].Error(), "unable to lead: this node's disk is nearly full") {
 			t.Errorf("Ready = %v with the warnings %q, want nil and one warning about the disk", n2.Ready(), w)
 		}

@@ -192,7 +192,7 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	p := proc.Start(t, cmd)
 
 	// Kill the child shortly after its first erasure, so that it is likely to be in an erasure scrub.
-	if err := p.AwaitCondition(t.Context(), testkit.ErrorUnless("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
+	if err := p.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(rand.N(300 * time.Millisecond))

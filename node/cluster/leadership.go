@@ -28,7 +28,7 @@ type leadership struct {
 	cfg           *Config
 	life          *lifecycle.Lifetime
 	raft          *lifecycle.Raft
-	data          *startup.Data
+	data          *startup.NodeStorage
 	others        *startup.Peers
 	clocks        *health.Clocks
 	reports       *report.Table
@@ -98,7 +98,7 @@ func (l *leadership) applyFailed(err error) error {
 		l.transferWatch.RecordPossibleHang()
 	}
 
-	if lifecycle.IsDefinitelyNotAppended(err) {
+	if lifecycle.IsRejectedBeforeAppend(err) {
 		return l.Explain(peerrpc.ErrNoLeader)
 	}
 	return l.Explain(errOutcomeUnknown)

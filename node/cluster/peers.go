@@ -134,9 +134,9 @@ func (c *Cluster) addOutages(overview *wire.Overview) {
 	}
 }
 
-// Profiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out members that
+// FetchNodeProfiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out members that
 // do not answer.
-func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.NodeProfile {
+func (c *Cluster) FetchNodeProfiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.NodeProfile {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.LeaderWait)
 	defer cancel()
 

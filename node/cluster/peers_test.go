@@ -65,7 +65,7 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		local.Set(nil)
 		cutOff.Store(false)
 		testkit.Eventually(t, "n3 is ready, without warnings", func() bool {
-			return n3.Ready() == nil && n3.UnreachablePeersWarning() == "" && n3.FaultWarnings() == nil
+			return n3.Ready() == nil && n3.UnreachablePeersWarning() == "" && n3.HealthWarnings() == nil
 		})
 	})
 }

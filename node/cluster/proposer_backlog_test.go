@@ -25,7 +25,7 @@ func TestBatchingDelaysWritesOnlyUnderLoad(t *testing.T) {
 		for _, test := range tests {
 			n := startIdle(t)
 			for range test.expected {
-				defer time.AfterFunc(test.parseTime, n.ExpectWrite()).Stop()
+				defer time.AfterFunc(test.parseTime, n.AnnouncePendingWrite()).Stop()
 			}
 
 			_, op := newPassport()
@@ -48,7 +48,7 @@ func TestBackloggedWritesAreProposedInOneBatch(t *testing.T) {
 		n := startIdle(t)
 		var checks []func()
 		for range 2 * backlogBatch {
-			checks = append(checks, n.ExpectWrite())
+			checks = append(checks, n.AnnouncePendingWrite())
 		}
 
 		before := n.Status()

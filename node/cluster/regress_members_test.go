@@ -230,7 +230,7 @@ func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
 			{peerrpc.MethodOverview, peerrpc.EmptyMessage{}},
-			{peerrpc.MethodCheck, maintenance.CheckRequest{}},
+			{peerrpc.MethodCheck, maintenance.ComparisonRequest{}},
 			{peerrpc.MethodStateHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
 			{peerrpc.MethodConfirmLeadership, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodOfferSnapshot, offerRequest{}},
@@ -328,7 +328,7 @@ func TestAdmissionFailsIfTermChanges(t *testing.T) {
 		answered := make(chan outcome, 1)
 		ctx := waitingContext{timeoutContext(t), sync.OnceFunc(func() { close(waits) })}
 		go func() {
-			in, err := n1.changer.Admit(ctx, "n3", 0)
+			in, err := n1.changer.ReadmitAsNonvoter(ctx, "n3", 0)
 			answered <- outcome{in, err}
 		}()
 

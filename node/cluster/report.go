@@ -62,7 +62,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 
 	f.data.HighWaterMarks.Merge(reply.HighWaterMarks)
 	f.others.RecordSplitBrainWarningFromLeader(reply.SplitWarning)
-	f.retention.RecordPeerIndex(leader, reply.KeepFrom)
+	f.retention.RecordIndexNeededByPeer(leader, reply.KeepFrom)
 	if reply.Term < f.raft.CurrentTerm() {
 		return
 	}
@@ -142,7 +142,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	// Store the report even if this leader may not propose yet. The leader must first compare its clock with the clocks of a
 	// majority, which it learns from these reports.
 	f.health.Contacts.RecordIncomingCall(from)
-	f.retention.RecordPeerIndex(from, r.KeepFrom)
+	f.retention.RecordIndexNeededByPeer(from, r.KeepFrom)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.ReceivedReport{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
@@ -189,7 +189,7 @@ func (f *follower) updateHighWaterMarks() map[string]startup.HighWaterMark {
 	}
 
 	f.data.HighWaterMarks.Merge(reported)
-	return f.data.HighWaterMarks.All(f.raft.Members())
+	return f.data.HighWaterMarks.PruneToMembers(f.raft.Members())
 }
 
 // saveHighWaterMarks writes the members' high-water marks to disk periodically, and once more when the node closes.

@@ -80,7 +80,7 @@ func TestTimelineForkPointAfterPartialRestore(t *testing.T) {
 		s.start()
 
 		leader := restored.waitSettled()
-		if position, index, _ := leader.data.State.Timelines().SharedPrefix(ended); position != shared.Position || index != shared.Index {
+		if position, index, _ := leader.data.State.Timelines().SharedHistoryEnd(ended); position != shared.Position || index != shared.Index {
 			t.Errorf("the timelines share the position %d and the index %d, want %+v", position, index, shared)
 		}
 		if leader.signer.EndedTimeline != ended {

@@ -108,7 +108,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	watch.Event = cfg.event
 
 	life := lifecycle.New()
-	data, err := startup.OpenData(cfg.startupConfig(), st, stateDir, life.Fail)
+	data, err := startup.OpenNodeStorage(cfg.startupConfig(), st, stateDir, life.Fail)
 	if err != nil {
 		return nil, err
 	}
@@ -261,7 +261,7 @@ func (c *Cluster) disconnectOnFailure() {
 func (c *Cluster) Close() error {
 	c.closeOnce.Do(func() {
 		err := c.shutdown()
-		c.life.CloseState()
+		c.life.DrainStateStoreUsers()
 		_ = c.clocks.Watch.Save() // on failure, the next start just uses older clock data
 
 		// A state that has failed or was replaced must not be flushed.

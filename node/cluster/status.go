@@ -106,7 +106,7 @@ func (c *Cluster) Status() Status {
 		LogStalled:    c.data.Log.StallDuration(),
 		FreeDiskBytes: c.writes.space.LastFreeBytes(),
 
-		ErasurePending: c.scrubber.OldestErasureAge(),
+		ErasurePending: c.scrubber.OldestUnscrubbedErasureAge(),
 
 		Batches:  proposer.batches.Load(),
 		Commands: proposer.commands.Load(),
@@ -143,8 +143,8 @@ func roleName(s raft.RaftState) string {
 	return "follower"
 }
 
-// FaultWarnings returns an error for each health fault of this node. It never waits.
-func (c *Cluster) FaultWarnings() (all []error) {
+// HealthWarnings returns an error for each health fault of this node. It never waits.
+func (c *Cluster) HealthWarnings() (all []error) {
 	assessment := c.health.Assess()
 	for _, fault := range assessment.AllFaults() {
 		all = append(all, assessment.PublicWarning(fault))
@@ -179,7 +179,7 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{c.self.RemovedError()}
 	}
 	if err := c.life.Err(); err != nil {
-		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrLogHint(err)), err.Error())}
+		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrFallback(err)), err.Error())}
 	}
 
 	// err is the main reason, and "named" is the ability that err concerns. The loop below skips that ability's fault, to avoid
@@ -189,7 +189,7 @@ func (c *Cluster) NotReadyReasons() []error {
 		named, err = "", c.checkServesReads()
 	}
 	if err == nil {
-		named, err = wire.AbilityStore, c.health.Storage.CheckStalledWrite()
+		named, err = wire.AbilityStore, c.health.Storage.CheckWriteNotStalled()
 	}
 	if err == nil {
 		return nil

@@ -30,7 +30,7 @@ func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 		disk := new(logDisk)
 		log := newLog(t, disk)
 		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: steadyClock{}}
-		ready := startup.PreparedNode{Data: &startup.Data{State: st, Log: log}, Peers: new(startup.Peers)}
+		ready := startup.PreparedNode{Data: &startup.NodeStorage{State: st, Log: log}, Peers: new(startup.Peers)}
 		c := newCluster(cfg, lifecycle.New(), ready, nil)
 		c.clocks.MonotonicBase = began
 		if c.clocks.Watch, err = clock.NewMonitor(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {

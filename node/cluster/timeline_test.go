@@ -116,7 +116,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 			t.Fatalf("got %+v, want one more than %+v", all, before)
 		}
 
-		position, _, known := all.SharedPrefix(before.Current().Number)
+		position, _, known := all.SharedHistoryEnd(before.Current().Number)
 		if !known || position > shared || position == 0 {
 			t.Errorf("histories part at position %d, want %d, or before if less was durable", position, shared)
 		}

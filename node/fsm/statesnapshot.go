@@ -81,7 +81,7 @@ func OpenStateSnapshotContext(
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 
-	source, err := archive.New(d.fs, snapshot.path, h)
+	source, err := archive.NewSourceDir(d.fs, snapshot.path, h)
 	if err != nil {
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}

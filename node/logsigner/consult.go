@@ -49,7 +49,7 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
 // calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are recorded
 // as objections. The caller must check ws.Objections before it signs.
-func (ws *Witnesses) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationRequest) error {
+func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationRequest) error {
 	type answer struct {
 		name string
 		err  error
@@ -106,7 +106,7 @@ func (ws *Witnesses) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationR
 
 // CopyStateFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
 // presented, and the Retry-After pauses. The argument is the client that ws replaces, and can be nil.
-func (ws *Witnesses) CopyStateFrom(before *Witnesses) {
+func (ws *WitnessClient) CopyStateFrom(before *WitnessClient) {
 	if before == nil {
 		return
 	}
@@ -121,7 +121,7 @@ func (ws *Witnesses) CopyStateFrom(before *Witnesses) {
 
 // InitFromCheckpoint initializes the witnesses' state from the last published checkpoint, which another leader may have collected. It treats
 // that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
-func (ws *Witnesses) InitFromCheckpoint(published proof.Checkpoint) {
+func (ws *WitnessClient) InitFromCheckpoint(published proof.Checkpoint) {
 	for name, cosigned := range Cosigners(ws.trust, published) {
 		ws.states[name].secondQuorumTimeout.Store(0)
 		if cosigned {
@@ -151,7 +151,7 @@ func (q LogConfirmationRequest) lacks(c proof.Checkpoint) (bool, error) {
 
 // consult queries one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
 // cosigned checkpoint. That endpoint is optional and may lag, so it can only raise an objection, and never confirms the log.
-func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
+func (ws *WitnessClient) consult(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
 	latest := make(chan error, 1)
 	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })
 
@@ -166,7 +166,7 @@ func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q LogConfirma
 
 // checkLatest returns an error if the monitoring endpoint of a witness shows a checkpoint that the log does not contain,
 // or if the log cannot be read for the comparison.
-func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
+func (ws *WitnessClient) checkLatest(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
 	c, ok := ws.fetchLatest(ctx, w, q.Next.Origin)
 	if !ok {
 		return nil
@@ -204,7 +204,7 @@ func signedByAny(signed string, keys []string) bool {
 }
 
 // fetchLatest returns the checkpoint at the monitoring endpoint of a witness, if there is one. It verifies no signature.
-func (ws *Witnesses) fetchLatest(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
+func (ws *WitnessClient) fetchLatest(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
 	if ws.states[w.Name].checkPause() != nil {
 		return c, false
 	}
@@ -217,7 +217,7 @@ func (ws *Witnesses) fetchLatest(ctx context.Context, w proof.Witness, origin st
 
 // askSize finds out which size a witness has cosigned, and checks it against the log. It submits an earlier checkpoint with an
 // old size of 0, to which a witness must respond with its actual size (status 409 in C2SP tlog-witness).
-func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q LogConfirmationRequest) (err error) {
+func (ws *WitnessClient) askSize(ctx context.Context, w proof.Witness, q LogConfirmationRequest) (err error) {
 	for _, signed := range []string{q.Published, q.Empty} {
 		if signed == "" {
 			continue
@@ -255,7 +255,7 @@ func (q LogConfirmationRequest) neverSigned(size int64) bool {
 }
 
 // addObjection records an objection, which Objections then returns.
-func (ws *Witnesses) addObjection(w proof.Witness, origin string, size int64, proved bool) {
+func (ws *WitnessClient) addObjection(w proof.Witness, origin string, size int64, proved bool) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	delete(ws.cosigned, w.Key)
@@ -264,7 +264,7 @@ func (ws *Witnesses) addObjection(w proof.Witness, origin string, size int64, pr
 
 // Objections returns the objections received so far. It may be called from any goroutine. An objection is valid only if this node
 // has been the leader throughout, because a later leader signs entries that this node does not have.
-func (ws *Witnesses) Objections() []Objection {
+func (ws *WitnessClient) Objections() []Objection {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return slices.Clone(ws.objections)
@@ -273,7 +273,7 @@ func (ws *Witnesses) Objections() []Objection {
 // ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores
 // a witness while its objection is overruled. Once the objection has ended, a new one blocks signing again. The first argument is
 // the node's objection store. Any error comes from Objections.Add.
-func (ws *Witnesses) ExpireOverruledObjections(kept *Objections, origin string) error {
+func (ws *WitnessClient) ExpireOverruledObjections(kept *ObjectionStore, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 

@@ -45,7 +45,7 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	})
 
 	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.VerifierKey(), public, server.URL)))
-	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
+	ws := NewWitnessClient(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
 
 	// As a new leader would, first check the published checkpoint with the witness. Then request a cosignature for v, the next

@@ -78,9 +78,9 @@ func merge(known []Objection, more ...Objection) []Objection {
 	return known
 }
 
-// Objections is a node's file-backed store of witness objections. They must survive a restart: once the log has grown past the
+// ObjectionStore is a node's file-backed store of witness objections. They must survive a restart: once the log has grown past the
 // size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
-type Objections struct {
+type ObjectionStore struct {
 	path string
 
 	mu      sync.Mutex // also held while the file is written, which is rare
@@ -96,9 +96,9 @@ type objectionsFile struct {
 	Objections []Objection `json:"objections"`
 }
 
-// OpenObjections loads the stored objections of s. If the file cannot be read, Add returns that error.
-func (s *Signer) OpenObjections() *Objections {
-	o := &Objections{path: s.GuardPath + ".objections"}
+// OpenObjectionStore loads the stored objections of s. If the file cannot be read, Add returns that error.
+func (s *Signer) OpenObjectionStore() *ObjectionStore {
+	o := &ObjectionStore{path: s.GuardPath + ".objections"}
 	text, err := os.ReadFile(o.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return o
@@ -126,7 +126,7 @@ func (s *Signer) OpenObjections() *Objections {
 }
 
 // ForOrigin returns the objections to the log with this origin, including overruled ones.
-func (s *Objections) ForOrigin(origin string) []Objection {
+func (s *ObjectionStore) ForOrigin(origin string) []Objection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
@@ -134,7 +134,7 @@ func (s *Objections) ForOrigin(origin string) []Objection {
 
 // Active returns the objections that forbid signing a log. It considers the stored objections and the ones just
 // received from witnesses, which it does not store.
-func (s *Objections) Active(origin string, received ...Objection) []Objection {
+func (s *ObjectionStore) Active(origin string, received ...Objection) []Objection {
 	all := s.ForOrigin(origin)
 	for _, o := range received {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
@@ -147,7 +147,7 @@ func (s *Objections) Active(origin string, received ...Objection) []Objection {
 
 // Add stores objections, which come from Objections.Active or from another node. If it returns nil, all objections added so far
 // are on disk.
-func (s *Objections) Add(more ...Objection) error {
+func (s *ObjectionStore) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -172,7 +172,7 @@ func (s *Objections) Add(more ...Objection) error {
 
 // Overrule dismisses a witness's unproved objection to a log, until that witness cosigns the log again. The error's kind is
 // NotFound if the witness has no objection, and Conflict if it has a proved one.
-func (s *Objections) Overrule(origin, witness string) error {
+func (s *ObjectionStore) Overrule(origin, witness string) error {
 	all := slices.DeleteFunc(s.ForOrigin(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
 	if len(all) == 0 {
 		return registry.Errorf(registry.NotFound, "this node has no objection from the witness %.80q: "+

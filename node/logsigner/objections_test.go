@@ -26,20 +26,20 @@ func TestWitnessObjectionsSurviveRestartUntilOverruled(t *testing.T) {
 
 	for _, step := range []struct {
 		name       string
-		do         func(*Objections) error
+		do         func(*ObjectionStore) error
 		wantErr    error
 		wantActive int
 	}{
-		{"nothing to overrule", func(s *Objections) error { return s.Overrule("log", "w") }, registry.NotFound, 0},
-		{"a claim", func(s *Objections) error { return s.Add(claim, claim) }, nil, 1},
-		{"another log is overruled", func(s *Objections) error { return s.Overrule("other", "w") }, registry.NotFound, 1},
-		{"overruled", func(s *Objections) error { return s.Overrule("log", "w") }, nil, 0},
-		{"the claim again", func(s *Objections) error { return s.Add(claim) }, nil, 0},
-		{"a proof", func(s *Objections) error { return s.Add(proved) }, nil, 1},
-		{"a proof stays", func(s *Objections) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
+		{"nothing to overrule", func(s *ObjectionStore) error { return s.Overrule("log", "w") }, registry.NotFound, 0},
+		{"a claim", func(s *ObjectionStore) error { return s.Add(claim, claim) }, nil, 1},
+		{"another log is overruled", func(s *ObjectionStore) error { return s.Overrule("other", "w") }, registry.NotFound, 1},
+		{"overruled", func(s *ObjectionStore) error { return s.Overrule("log", "w") }, nil, 0},
+		{"the claim again", func(s *ObjectionStore) error { return s.Add(claim) }, nil, 0},
+		{"a proof", func(s *ObjectionStore) error { return s.Add(proved) }, nil, 1},
+		{"a proof stays", func(s *ObjectionStore) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
 	} {
-		err := step.do(n.OpenObjections())
-		s := n.OpenObjections()
+		err := step.do(n.OpenObjectionStore())
+		s := n.OpenObjectionStore()
 		if !errors.Is(err, step.wantErr) || len(s.Active("log")) != step.wantActive || len(s.Active("other")) > 0 {
 			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log",
 				step.name, err, s.Active("log"), step.wantErr, step.wantActive)
@@ -52,11 +52,11 @@ func TestUnreadableObjectionsFileIsNotOverwritten(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
 		n := &Signer{GuardPath: filepath.Join(t.TempDir(), "guard")}
-		path := n.OpenObjections().path
+		path := n.OpenObjectionStore().path
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		err := n.OpenObjections().Add(Objection{Origin: "log"})
+		err := n.OpenObjectionStore().Add(Objection{Origin: "log"})
 		if after, _ := os.ReadFile(path); err == nil || !strings.Contains(err.Error(), want) || string(after) != text {
 			t.Errorf("file %s: got %v and the content %s, want an error with %q and no change", text, err, after, want)
 		}

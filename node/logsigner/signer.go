@@ -6,8 +6,8 @@
 // its root hash with a majority of the nodes (node/cluster).
 //
 // If a node's whole disk is rolled back, the guard file is rolled back with it. So a new leader first asks independent
-// servers, the [Witnesses], what they have seen, and then has them cosign each checkpoint. Their reports of a conflicting
-// log are stored in [Objections].
+// servers, the [WitnessClient], what they have seen, and then has them cosign each checkpoint. Their reports of a conflicting
+// log are stored in [ObjectionStore].
 package logsigner
 
 import (
@@ -121,8 +121,8 @@ func (s *Signer) SignEmptyCheckpoint(origin string) (string, error) {
 	return string(signed), err
 }
 
-// SignedSize returns the size of the last checkpoint that this node has signed in the given timeline, or 0.
-func (s *Signer) SignedSize(timeline uint64) int64 {
+// LastSignedCheckpointSize returns the size of the last checkpoint that this node has signed in the given timeline, or 0.
+func (s *Signer) LastSignedCheckpointSize(timeline uint64) int64 {
 	if last := s.LastSignedCheckpoint(); last != nil && last.TimelineNumber == timeline {
 		return last.Size
 	}

@@ -133,7 +133,7 @@ func TestSignerDoesNotAdviseResetAfterSystemError(t *testing.T) {
 	}
 
 	testkit.ExpectOpenFileLimitError(t, func() error { return sign(6, log) })
-	testkit.ExpectOpenFileLimitError(t, func() error { return n.OpenObjections().Add() })
+	testkit.ExpectOpenFileLimitError(t, func() error { return n.OpenObjectionStore().Add() })
 	if err := sign(6, starvedLog{log}); err == nil || strings.Contains(err.Error(), "reset") || strings.Contains(err.Error(), "differ") {
 		t.Errorf("with an unreadable log: got %v, want only the cause", err)
 	}

@@ -41,10 +41,10 @@ const (
 	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
 )
 
-// Witnesses is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is called in its own
+// WitnessClient is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is called in its own
 // goroutine, so that none delays another. Only one goroutine at a time may call the methods.
-type Witnesses struct {
-	// Event reports witness failures and recoveries. By default it calls the notify function given to NewWitnesses. Replace it
+type WitnessClient struct {
+	// Event reports witness failures and recoveries. By default it calls the notify function given to NewWitnessClient. Replace it
 	// only before the first request.
 	Event event.Reporter
 
@@ -101,16 +101,16 @@ func isHTTPURL(address string) bool {
 	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// NewWitnesses returns a client for the witnesses in trust. It does no I/O. transport can be nil. notify receives messages
+// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. transport can be nil. notify receives messages
 // for the operator, from any goroutine.
-func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(string)) *Witnesses {
+func NewWitnessClient(trust *proof.Trust, transport http.RoundTripper, notify func(string)) *WitnessClient {
 	if transport == nil {
 		standard := client.NewTransport()
 		standard.MaxResponseHeaderBytes = wire.MaxHeaderBytes
 		transport = standard
 	}
 
-	ws := &Witnesses{
+	ws := &WitnessClient{
 		trust: trust, transport: transport, endRound: func() {},
 		Event:  func(_ event.Kind, what string, _ ...any) { notify(what) },
 		states: map[string]*witnessState{}, cosigned: map[string]string{}, failures: map[string]error{},
@@ -124,18 +124,18 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(s
 }
 
 // Close stops retrying, and waits for the requests in flight.
-func (ws *Witnesses) Close() {
+func (ws *WitnessClient) Close() {
 	ws.endRound()
 	ws.work.Wait()
 	(&http.Client{Transport: ws.transport}).CloseIdleConnections()
 }
 
-func (ws *Witnesses) client(w proof.Witness) client.Witness {
+func (ws *WitnessClient) client(w proof.Witness) client.Witness {
 	return client.Witness{URL: w.URL, Transport: ws.transport}
 }
 
 // add calls client.Witness.Add, unless the witness has asked for a pause with Retry-After.
-func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
+func (ws *WitnessClient) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
 	a := ws.states[w.Name]
 	if err := a.checkPause(); err != nil {
 		return "", err
@@ -166,7 +166,7 @@ type cosignature struct {
 // RequestCosignatures sends a signed checkpoint to all witnesses, and returns the CosigningRound that collects their responses.
 // Failed requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a
 // slow witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumTimeout.
-func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
+func (ws *WitnessClient) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumTimeout)
 	ws.endRound = end
@@ -192,7 +192,7 @@ func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint
 // cosignWithRetries asks one witness to cosign the checkpoint of r, and retries until it succeeds. Cancelling ctx aborts a
 // request in flight, while cancelling the round context only stops the retries. The first failures, up to reportedAttempts, each
 // send r an empty cosignature, so that r stops waiting for this witness.
-func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *CosigningRound) {
+func (ws *WitnessClient) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *CosigningRound) {
 	a := ws.states[w.Name]
 	select {
 	case a.lock <- struct{}{}:
@@ -221,7 +221,7 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 
 // cosign asks one witness to cosign c. If the witness reports a different old size than expected, cosign retries once with
 // that size.
-func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
+func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
 	ctx, cancel := context.WithTimeout(ctx, QuorumTimeout)
 	defer cancel()
 
@@ -279,7 +279,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 
 // contradicts reports whether a witness refused to advance from the old size to checkpoint c because it has seen a different
 // history.
-func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
+func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
 		return int64(size) > c.Size // the witness has cosigned more entries than this log has
@@ -305,7 +305,7 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 }
 
 // report notifies the operator when a witness starts to fail, and when it recovers.
-func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
+func (ws *WitnessClient) report(ctx context.Context, w proof.Witness, err error) {
 	a := ws.states[w.Name]
 	switch {
 	case ctx.Err() != nil:
@@ -324,7 +324,7 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 }
 
 // HasWorkingQuorum reports whether the witnesses whose last request succeeded are enough for all quorums.
-func (ws *Witnesses) HasWorkingQuorum() bool {
+func (ws *WitnessClient) HasWorkingQuorum() bool {
 	working := map[string]bool{}
 	for name, a := range ws.states {
 		working[name] = a.secondQuorumTimeout.Load() > 0
@@ -333,7 +333,7 @@ func (ws *Witnesses) HasWorkingQuorum() bool {
 }
 
 // Failure returns the error of the last request to the named witness, or nil. Any goroutine may call it.
-func (ws *Witnesses) Failure(name string) error {
+func (ws *WitnessClient) Failure(name string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return ws.failures[name]

@@ -21,10 +21,10 @@ import (
 )
 
 // oneWitness returns a client whose quorum is a single witness, with that witness's signer and fake server.
-func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner, *rogue.Node) {
+func oneWitness(t *testing.T, r *rogue.Registry) (*WitnessClient, *witness.Cosigner, *rogue.Node) {
 	c := rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))
 	server := rogue.NewNode()
-	ws := NewWitnesses(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w",
+	ws := NewWitnessClient(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w",
 		r.VerifierKey(), c.Key(), server.URL))), nil, func(string) {})
 	t.Cleanup(func() {
 		ws.Close()
@@ -164,7 +164,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 			rogue.Must(proof.VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
 
 		signed := rogue.Must((&Signer{Key: logKey}).SignEmptyCheckpoint(origin))
-		ws := NewWitnesses(trust, roundTripper(func(r *http.Request) *http.Response {
+		ws := NewWitnessClient(trust, roundTripper(func(r *http.Request) *http.Response {
 			if r.URL.Host == "far" {
 				if res := far(); res != nil {
 					return res

@@ -45,7 +45,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 		}
 
 		// An hour before the CA certificate expires, the warning names the CA.
-		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
+		time.Sleep(time.Until(ca.authority.ExpiresAt()) - time.Hour)
 		ca.issue(t, "n1")
 		_, _ = n1.Reload()
 		expect([]string{n1.CertificateWarning()}, "authority (node-ca) expires on")

@@ -88,8 +88,8 @@ func (a *Authority) HasIssued(certPEM []byte) (bool, error) {
 	return certs[0].CheckSignatureFrom(a.cert) == nil, nil
 }
 
-// Expires returns when the CA certificate expires. No certificate that the CA issues is valid for longer.
-func (a *Authority) Expires() time.Time { return a.cert.NotAfter }
+// ExpiresAt returns when the CA certificate expires. No certificate that the CA issues is valid for longer.
+func (a *Authority) ExpiresAt() time.Time { return a.cert.NotAfter }
 
 // parseCerts reads the certificates in text. It returns an error if there is none.
 func parseCerts(text []byte) ([]*x509.Certificate, error) {

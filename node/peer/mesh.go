@@ -28,9 +28,9 @@ type Mesh struct {
 	network   network
 	listener  net.Listener
 	identity  atomic.Pointer[identity]
-	refusals  *limit.Buckets[string] // rate-limits log lines about rejected connections, per host
-	outsiders sync.Map               // non-member's name -> time.Time of its first rejection
-	done      chan struct{}          // closed by Close
+	refusals  *limit.TokenBuckets[string] // rate-limits log lines about rejected connections, per host
+	outsiders sync.Map                    // non-member's name -> time.Time of its first rejection
+	done      chan struct{}               // closed by Close
 	running   sync.WaitGroup
 
 	// These fields feed the health checks in health.go.

@@ -14,8 +14,8 @@ import (
 // refusalLogInterval is the minimum interval between two log lines about the refused connections of one host.
 const refusalLogInterval = time.Second
 
-func newRefusalLimit() *limit.Buckets[string] {
-	return limit.NewBuckets[string](1/refusalLogInterval.Seconds(), 1)
+func newRefusalLimit() *limit.TokenBuckets[string] {
+	return limit.NewTokenBuckets[string](1/refusalLogInterval.Seconds(), 1)
 }
 
 // logRefusal logs why a connection was refused, unless the mesh is closing.

@@ -9,7 +9,7 @@ import (
 
 // AddNodesPlan is a validated plan to add nodes to a cluster directory.
 type AddNodesPlan struct {
-	Cluster *Cluster
+	Cluster *ClusterDir
 
 	added  []Node
 	voters []member // the new nodes inherit these voters' settings
@@ -17,7 +17,7 @@ type AddNodesPlan struct {
 
 // PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. dir must be
 // absolute.
-func PlanAddNodes(env Env, dir string, added []Node, options NodeOptions) (*AddNodesPlan, error) {
+func PlanAddNodes(env Dependencies, dir string, added []Node, options NodeOptions) (*AddNodesPlan, error) {
 	d, err := Open(env, dir)
 	if err != nil {
 		return nil, err

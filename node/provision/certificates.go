@@ -8,7 +8,7 @@ import (
 
 // ReadNodeCertificates returns the certificate of each node in a cluster directory, keyed by node name. It does not need the CA's private
 // key.
-func ReadNodeCertificates(env Env, dir string) (map[string]wire.NodeCertificate, error) {
+func ReadNodeCertificates(env Dependencies, dir string) (map[string]wire.NodeCertificate, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
 		return nil, err

@@ -21,12 +21,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Cluster is the directory that "dcann cluster init" writes.
-type Cluster struct {
+// ClusterDir is the directory that "dcann cluster init" writes.
+type ClusterDir struct {
 	Dir     string // absolute path
 	Country registry.Country
 
-	env      Env
+	env      Dependencies
 	founders []peerrpc.Peer
 	logHost  string   // empty if the nodes have no checkpoint key
 	plan     []Node   // all nodes that the directory will hold
@@ -41,16 +41,16 @@ type Cluster struct {
 	more          map[string][]byte // additional files, keyed by path in the directory
 }
 
-func newCluster(env Env, dir string) *Cluster {
-	return &Cluster{Dir: dir, env: env, extras: extras{settings: map[string]string{}, files: map[string][]byte{}},
+func newCluster(env Dependencies, dir string) *ClusterDir {
+	return &ClusterDir{Dir: dir, env: env, extras: extras{settings: map[string]string{}, files: map[string][]byte{}},
 		more: map[string][]byte{}}
 }
 
 // ConfigFile returns the absolute path of a node's settings file.
-func (d *Cluster) ConfigFile(name string) string { return d.path(name, nodeFile) }
+func (d *ClusterDir) ConfigFile(name string) string { return d.path(name, nodeFile) }
 
 // logKey returns the verifier key of the registry's first log, in the format of trust files.
-func (d *Cluster) logKey() (string, error) {
+func (d *ClusterDir) logKey() (string, error) {
 	if d.logHost == "" {
 		return "", errors.New("the registry signs no log, so it cannot prove its answers: set --log-host to your host name")
 	}
@@ -62,7 +62,7 @@ func (d *Cluster) logKey() (string, error) {
 }
 
 // publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
-func (d *Cluster) publishedTrust() []byte {
+func (d *ClusterDir) publishedTrust() []byte {
 	if policy, set := d.extras.settings["policy"]; set && policy == "" {
 		return nil // the registry will be restored from a backup, so its origin is unknown
 	}
@@ -75,12 +75,12 @@ func (d *Cluster) publishedTrust() []byte {
 }
 
 // IsFounder reports whether the named node is a founding member, listed in the 'node' setting. Any other node has to join.
-func (d *Cluster) IsFounder(name string) bool {
+func (d *ClusterDir) IsFounder(name string) bool {
 	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == name })
 }
 
 // SecretFileNames lists, as a phrase for messages, the files that must never be copied to a node.
-func (d *Cluster) SecretFileNames() string {
+func (d *ClusterDir) SecretFileNames() string {
 	names := authorityKeyFile
 	if d.accreditation != nil {
 		names = node.AccreditationKeyFile + " and " + names
@@ -92,7 +92,7 @@ func (d *Cluster) SecretFileNames() string {
 }
 
 // BackupKeyFile returns the path of the key that decrypts the backups, or "" if no such key was made.
-func (d *Cluster) BackupKeyFile() string {
+func (d *ClusterDir) BackupKeyFile() string {
 	if d.more[backupKey] == nil {
 		return ""
 	}
@@ -100,12 +100,12 @@ func (d *Cluster) BackupKeyFile() string {
 }
 
 // RequiresManualBootstrap reports whether empty nodes wait for "dcann cluster found" before they bootstrap the registry.
-func (d *Cluster) RequiresManualBootstrap() bool {
+func (d *ClusterDir) RequiresManualBootstrap() bool {
 	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
 }
 
-// Write atomically creates the directory that NewCluster or NewCountry has planned.
-func (d *Cluster) Write() error {
+// Write atomically creates the directory that NewClusterDir or NewCountry has planned.
+func (d *ClusterDir) Write() error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
 		return errtag.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
@@ -141,7 +141,7 @@ func (d *Cluster) Write() error {
 }
 
 // filesOf returns the files of one node's directory.
-func (d *Cluster) filesOf(n Node, now time.Time) (map[string][]byte, error) {
+func (d *ClusterDir) filesOf(n Node, now time.Time) (map[string][]byte, error) {
 	text, err := d.yaml(n)
 	if err != nil {
 		return nil, err
@@ -169,7 +169,7 @@ func (d *Cluster) filesOf(n Node, now time.Time) (map[string][]byte, error) {
 }
 
 // checkYAML parses a node's settings in the same way as "dcann serve", so that mistakes are reported early.
-func (d *Cluster) checkYAML(n Node, text []byte) error {
+func (d *ClusterDir) checkYAML(n Node, text []byte) error {
 	if _, err := d.env.ParseConfig(bytes.NewReader(text), d.path(n.Name, nodeFile)); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}

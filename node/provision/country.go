@@ -36,7 +36,7 @@ type CountryOptions struct {
 
 // NewCountry generates the keys and settings of all of a country's servers, and the root zone's first proposal. It writes
 // nothing.
-func NewCountry(env Env, o CountryOptions) (*Cluster, *board.Proposal, error) {
+func NewCountry(env Dependencies, o CountryOptions) (*ClusterDir, *board.Proposal, error) {
 	d := planCluster(env, o.Dir, nodesOf(o.Servers), "registry."+o.Domain)
 	entry := federation.Country{Code: o.Code, Operator: o.Operator, Contact: o.Contact}
 	err := d.found(string(o.Code), "", o.CheckpointKey, func(p *registry.Policy) error {
@@ -72,7 +72,7 @@ func NewCountry(env Env, o CountryOptions) (*Cluster, *board.Proposal, error) {
 }
 
 // addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
-func (o CountryOptions) addServers(d *Cluster, backupRecipient string) (map[string]jws.PrivateKey, error) {
+func (o CountryOptions) addServers(d *ClusterDir, backupRecipient string) (map[string]jws.PrivateKey, error) {
 	d.extras.settings = map[string]string{
 		"contact":           o.Contact,
 		"data":              "/var/lib/dcann",
@@ -117,15 +117,15 @@ func (o CountryOptions) addServers(d *Cluster, backupRecipient string) (map[stri
 }
 
 // propose returns the first proposal for a root zone that lists this country, its witness and its auditors.
-func (o CountryOptions) propose(env Env, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
-	p := board.Propose(nil, env.Now())
+func (o CountryOptions) propose(env Dependencies, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
+	p := board.NewProposal(nil, env.Now())
 	first := o.Servers[0]
 
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(o.Members)/2 + 1,
 		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
 	for _, member := range o.Members {
 		name, key, _ := strings.Cut(member, "=")
-		if p.Board.Members[name], _, err = env.Keys.PublicKey(key); err != nil {
+		if p.Board.Members[name], _, err = env.Keys.ResolvePublicKey(key); err != nil {
 			return nil, fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
 		}
 	}
@@ -147,7 +147,7 @@ func (o CountryOptions) propose(env Env, entry federation.Country, keys map[stri
 	}
 
 	p.Countries.Test = entry.Code.UserAssigned()
-	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: max(1, board.AuditorMajority(len(o.Servers)))}
+	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: max(1, board.RecommendedAuditorQuorum(len(o.Servers)))}
 	p.SetCountry(entry, federation.Period{Since: env.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
 	return p, p.Check(nil, env.Now())
 }

@@ -22,14 +22,14 @@ const publishedDir = "zone"
 
 // CountryDir is the directory that "dcann country init" writes.
 type CountryDir struct {
-	env     Env
+	env     Dependencies
 	dir     string
 	servers []Server
 	first   int // index of the server that runs the root zone's keeper
 }
 
 // OpenCountry finds the servers in a country's directory.
-func OpenCountry(env Env, dir string) (*CountryDir, error) {
+func OpenCountry(env Dependencies, dir string) (*CountryDir, error) {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server Server) bool { return server.First })
 	if first < 0 {
@@ -111,7 +111,7 @@ func (a *ServerArchives) Write() error {
 
 // packServer returns a server's tar archive. File owners are given by name, because user IDs differ between machines. The archive
 // has no directory entries, so that the directories which the OS packages created keep their owners and modes.
-func packServer(env Env, dir string, server Server) ([]byte, error) {
+func packServer(env Dependencies, dir string, server Server) ([]byte, error) {
 	var archive bytes.Buffer
 	settings, failure := server.settings()
 	w := tar.NewWriter(&archive)

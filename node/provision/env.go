@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Env holds the dependencies that the caller provides.
-type Env struct {
+// Dependencies holds the dependencies that the caller provides.
+type Dependencies struct {
 	Now    func() time.Time
 	Notify func(format string, args ...any) // reports a warning or progress
 	Keys   *keyring.Keyring

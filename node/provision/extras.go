@@ -50,7 +50,7 @@ type NodeOptions struct {
 }
 
 // apply adds the options to d.extras. If the cluster has a checkpoint key, the caller must first set that key in d.
-func (d *Cluster) apply(o NodeOptions) (err error) {
+func (d *ClusterDir) apply(o NodeOptions) (err error) {
 	if (o.TLSCert == "") != (o.TLSKey == "") {
 		return errtag.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", o.TLSCert, o.TLSKey)
 	}
@@ -105,7 +105,7 @@ var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 
 // readWitnesses reads a trust file, and adds the line for the registry's own log if it is missing. The operator cannot write that
 // line in advance, because it contains the new registry's key.
-func (d *Cluster) readWitnesses(path string) ([]byte, error) {
+func (d *ClusterDir) readWitnesses(path string) ([]byte, error) {
 	text, err := input.TrustFile(path)
 	if err != nil {
 		return nil, err
@@ -128,7 +128,7 @@ func (d *Cluster) readWitnesses(path string) ([]byte, error) {
 
 // inherit copies the existing members' shared settings for a new node. If all members use the same TLS certificate, it copies
 // that too. If the members disagree on a setting, the first member's value wins.
-func (x *extras) inherit(env Env, members []member) {
+func (x *extras) inherit(env Dependencies, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}
 	for _, m := range members {

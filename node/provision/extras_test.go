@@ -25,7 +25,7 @@ func TestAddedNodeInheritsOnlySharedSettings(t *testing.T) {
 	x := extras{settings: map[string]string{}, files: map[string][]byte{}}
 	config := node.Config{CA: filepath.Join(dir, "ca.pem"), Witnesses: "/etc/trust.txt"}
 	config.Zone = []string{filepath.Join(dir, "zone"), "https://zone.example"}
-	x.inherit(Env{RawSettings: func(string) (map[string]string, error) { return values, nil }},
+	x.inherit(Dependencies{RawSettings: func(string) (map[string]string, error) { return values, nil }},
 		[]member{{file: filepath.Join(dir, nodeFile), config: config}})
 	settings, files, err := x.forNode(Node{Name: "n4"}, true)
 

@@ -30,8 +30,8 @@ type ClusterOptions struct {
 	LogHostChosen bool // LogHost was set explicitly, as a non-test country requires
 }
 
-// NewCluster generates the keys and settings of a new registry. It writes nothing.
-func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
+// NewClusterDir generates the keys and settings of a new registry. It writes nothing.
+func NewClusterDir(env Dependencies, o ClusterOptions) (*ClusterDir, error) {
 	if err := logsigner.CheckOriginHost(o.LogHost); err != nil {
 		return nil, errtag.Usage(err)
 	}
@@ -63,7 +63,7 @@ func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
 }
 
 // planCluster returns a Cluster for the given nodes, without any keys yet. It warns if some nodes cannot reach each other.
-func planCluster(env Env, dir string, plan []Node, logHost string) *Cluster {
+func planCluster(env Dependencies, dir string, plan []Node, logHost string) *ClusterDir {
 	warnOfLoopback(env, plan)
 
 	d := newCluster(env, dir)
@@ -73,15 +73,15 @@ func planCluster(env Env, dir string, plan []Node, logHost string) *Cluster {
 	return d
 }
 
-// ErrAutomaticBootstrap is returned if manual-founding is false in a non-test country, where empty nodes must not bootstrap a
+// ErrManualBootstrapRequired is returned if manual-founding is false in a non-test country, where empty nodes must not bootstrap a
 // registry by themselves.
-var ErrAutomaticBootstrap = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
+var ErrManualBootstrapRequired = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
 
 // addProductionDefaults adds the settings that a non-test country needs, unless --set already provides them.
-func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
+func (d *ClusterDir) addProductionDefaults(signedElsewhere bool) (err error) {
 	settings := d.extras.settings
 	if settings["manual-founding"] == "false" {
-		return ErrAutomaticBootstrap
+		return ErrManualBootstrapRequired
 	}
 
 	if _, set := settings["backup-recipients"]; set {
@@ -97,7 +97,7 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 
 // The method "found" creates the keys and the first policy of a new cluster directory. The policy is read from policyFile if that
 // is set. Otherwise the change callback edits the default policy, and a new accreditation key signs the result.
-func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
+func (d *ClusterDir) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)
 	} else {
@@ -120,7 +120,7 @@ func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*
 }
 
 // firstCheckpointKey returns the contents of the named key file, or a new key as PEM if name is empty.
-func firstCheckpointKey(env Env, name string) ([]byte, error) {
+func firstCheckpointKey(env Dependencies, name string) ([]byte, error) {
 	if name == "" {
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err != nil {
@@ -146,7 +146,7 @@ func firstCheckpointKey(env Env, name string) ([]byte, error) {
 }
 
 // readPolicy loads the first policy from a file, and sets the country from it.
-func (d *Cluster) readPolicy(path string) (err error) {
+func (d *ClusterDir) readPolicy(path string) (err error) {
 	if d.policy, err = input.ReadStatement(path); err != nil {
 		return errtag.Usage(err)
 	}
@@ -159,7 +159,7 @@ func (d *Cluster) readPolicy(path string) (err error) {
 }
 
 // newPolicy generates an accreditation key, lets the callback edit the default policy, and signs the result.
-func (d *Cluster) newPolicy(country string, change func(*registry.Policy) error) (err error) {
+func (d *ClusterDir) newPolicy(country string, change func(*registry.Policy) error) (err error) {
 	if d.Country, err = registry.ParseCountry(country); err != nil {
 		return errtag.Usage(fmt.Errorf("--country: %w", err))
 	}
@@ -185,7 +185,7 @@ func (d *Cluster) newPolicy(country string, change func(*registry.Policy) error)
 }
 
 // addBackupKey generates an age identity, adds it to d's files, and returns its public key.
-func (d *Cluster) addBackupKey() (recipient string, err error) {
-	d.more[backupKey], recipient, err = backups.NewKey()
+func (d *ClusterDir) addBackupKey() (recipient string, err error) {
+	d.more[backupKey], recipient, err = backups.GenerateAgeKey()
 	return recipient, err
 }

@@ -13,7 +13,7 @@ import (
 
 // listedVoters returns the members that the 'node' setting lists. If no listed node has a directory, the setting is outdated, and
 // listedVoters returns all members.
-func (d *Cluster) listedVoters() []member {
+func (d *ClusterDir) listedVoters() []member {
 	listed := slices.DeleteFunc(slices.Clone(d.members), func(m member) bool { return !d.IsFounder(m.Name) })
 	if len(listed) == 0 {
 		return d.members
@@ -22,7 +22,7 @@ func (d *Cluster) listedVoters() []member {
 }
 
 // inheritedKeys returns the names of the key settings that the new nodes copy from the existing members.
-func (d *Cluster) inheritedKeys(added []Node, options NodeOptions) (settings []string) {
+func (d *ClusterDir) inheritedKeys(added []Node, options NodeOptions) (settings []string) {
 	if slices.ContainsFunc(added, d.signs) {
 		settings = append(settings, "checkpoint-key")
 	}
@@ -39,7 +39,7 @@ func (d *Cluster) inheritedKeys(added []Node, options NodeOptions) (settings []s
 
 // checkInheritedKeys returns an error if the voters have different keys in any of the given settings. A different key on an
 // unlisted member causes only a warning, since the list of voters may be outdated.
-func checkInheritedKeys(env Env, voters, members []member, settings []string) error {
+func checkInheritedKeys(env Dependencies, voters, members []member, settings []string) error {
 	for _, setting := range settings {
 		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(env, setting) != "" })
 		if i < 0 {
@@ -64,7 +64,7 @@ func checkInheritedKeys(env Env, voters, members []member, settings []string) er
 
 // publicKeys returns the member's keys for a setting, either checkpoint-key or backup-recipients, in a comparable form. It
 // returns "" if the keys are unknown.
-func (m member) publicKeys(env Env, setting string) string {
+func (m member) publicKeys(env Dependencies, setting string) string {
 	if setting == "checkpoint-key" {
 		key, err := keyring.ReadWithoutDecrypting(m.config.CheckpointKey)
 		if err != nil {

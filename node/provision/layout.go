@@ -99,7 +99,7 @@ func isLoopback(address string) bool {
 }
 
 // warnOfLoopback warns if only some nodes in the plan have a loopback address. Such a plan works only on a single machine.
-func warnOfLoopback(env Env, plan []Node) {
+func warnOfLoopback(env Dependencies, plan []Node) {
 	local := slices.IndexFunc(plan, func(n Node) bool { return isLoopback(n.Address) })
 	remote := slices.IndexFunc(plan, func(n Node) bool { return !isLoopback(n.Address) })
 	if local >= 0 && remote >= 0 {

@@ -27,7 +27,7 @@ type member struct {
 
 // Open reads a cluster directory and the nodes in it. dir must be absolute. Open reads the country and the founding members from
 // the first node's file, and does not check that the other files agree.
-func Open(env Env, dir string) (*Cluster, error) {
+func Open(env Dependencies, dir string) (*ClusterDir, error) {
 	d := newCluster(env, dir)
 	var err error
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
@@ -77,13 +77,13 @@ func Open(env Env, dir string) (*Cluster, error) {
 
 // checkMembersAgree returns an error if the members' files differ in the country, the founding members or the first policy, all
 // of which a new node inherits. It also loads the policy into d.
-func (d *Cluster) checkMembersAgree() error {
+func (d *ClusterDir) checkMembersAgree() error {
 	first := d.members[0]
 	policy := ""
 	for _, m := range d.members {
 		for _, said := range []struct{ name, first, here string }{
 			{"country", string(first.config.Country), string(m.config.Country)},
-			{"node", FormatPeerList(first.config.Nodes), FormatPeerList(m.config.Nodes)},
+			{"node", FormatPeersCommaSeparated(first.config.Nodes), FormatPeersCommaSeparated(m.config.Nodes)},
 		} {
 			if said.first != said.here {
 				return errtag.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
@@ -117,7 +117,7 @@ func (d *Cluster) checkMembersAgree() error {
 }
 
 // takeCheckpointKey loads the checkpoint key and log host from the first member that has a checkpoint key.
-func (d *Cluster) takeCheckpointKey(members []member) error {
+func (d *ClusterDir) takeCheckpointKey(members []member) error {
 	i := slices.IndexFunc(members, func(m member) bool { return m.config.CheckpointKey != "" })
 	if i < 0 {
 		return nil

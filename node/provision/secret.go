@@ -11,7 +11,7 @@ import (
 
 // KubernetesSecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their file
 // names in a pod. dir must be absolute.
-func KubernetesSecretFiles(env Env, dir string) (map[string][]byte, error) {
+func KubernetesSecretFiles(env Dependencies, dir string) (map[string][]byte, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ type secret struct {
 }
 
 // addNode adds a node's settings file, and the files that it refers to.
-func (s secret) addNode(env Env, settings string) error {
+func (s secret) addNode(env Dependencies, settings string) error {
 	c, err := env.ReadConfig(settings)
 	if err != nil {
 		return err

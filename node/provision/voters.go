@@ -18,7 +18,7 @@ import (
 
 // RenderSettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as "dcann
 // serve" would, and writes nothing. The Overview is the leader's view, or empty if the voters did not come from the leader.
-func RenderSettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
+func RenderSettingsWithVoters(env Dependencies, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
@@ -29,7 +29,7 @@ func RenderSettingsWithVoters(env Env, path string, voters []peerrpc.Peer, clust
 	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
-	if FormatPeerList(before.Nodes) == FormatPeerList(voters) {
+	if FormatPeersCommaSeparated(before.Nodes) == FormatPeersCommaSeparated(voters) {
 		return nil, false, nil
 	}
 
@@ -135,5 +135,7 @@ func FormatPeers(nodes []peerrpc.Peer) (texts []string) {
 	return texts
 }
 
-// FormatPeerList returns the results of FormatPeers, joined with commas.
-func FormatPeerList(nodes []peerrpc.Peer) string { return strings.Join(FormatPeers(nodes), ",") }
+// FormatPeersCommaSeparated returns the results of FormatPeers, joined with commas.
+func FormatPeersCommaSeparated(nodes []peerrpc.Peer) string {
+	return strings.Join(FormatPeers(nodes), ",")
+}

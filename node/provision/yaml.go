@@ -10,13 +10,13 @@ import (
 )
 
 // path returns the absolute path of a node's file.
-func (d *Cluster) path(name, file string) string { return filepath.Join(d.Dir, name, file) }
+func (d *ClusterDir) path(name, file string) string { return filepath.Join(d.Dir, name, file) }
 
 // signs reports whether a node gets the checkpoint key. A replica never leads, so it does not need the key.
-func (d *Cluster) signs(n Node) bool { return d.logHost != "" && !n.Replica }
+func (d *ClusterDir) signs(n Node) bool { return d.logHost != "" && !n.Replica }
 
 // isTrial reports whether a node is for local trials: it belongs to a test country, and has only loopback addresses.
-func (d *Cluster) isTrial(n Node) bool {
+func (d *ClusterDir) isTrial(n Node) bool {
 	for _, address := range []string{n.Address, n.HTTP} {
 		host, _, _ := net.SplitHostPort(address)
 		if host != "localhost" && !net.ParseIP(host).IsLoopback() {
@@ -91,7 +91,7 @@ replica: true
 `))
 
 // yaml returns the node.yaml of n.
-func (d *Cluster) yaml(n Node) ([]byte, error) {
+func (d *ClusterDir) yaml(n Node) ([]byte, error) {
 	var text bytes.Buffer
 	err := nodeYAML.Execute(&text, map[string]any{
 		"Node": n, "Country": d.Country, "Founders": d.founders, "Founder": d.IsFounder(n.Name), "Trial": d.isTrial(n),

@@ -278,8 +278,8 @@ func (l *Log) IsDiskFull() bool { return l.full.Load() }
 // SizeBytes returns the approximate size of the entries.
 func (l *Log) SizeBytes() int64 { return l.size.retained() }
 
-// BytesAfter returns the approximate size of the entries after index.
-func (l *Log) BytesAfter(index uint64) int64 { return l.size.after(index) }
+// SizeBytesAfterIndex returns the approximate size of the entries after index.
+func (l *Log) SizeBytesAfterIndex(index uint64) int64 { return l.size.after(index) }
 
 // FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only Rewrite reclaims it.
 func (l *Log) FreeBytes() int64 {

@@ -49,7 +49,7 @@ func newFederation(t *testing.T, clusterVersion uint32) *federation {
 // validated returns the command that the leader proposes for a request.
 func (c *chronicle) validated(kind state.CommandType, request []byte) state.Command {
 	c.t.Helper()
-	object, err := state.Parse(kind, request)
+	object, err := state.ParseSigned(kind, request)
 	check(c.t, err)
 	proposal, _, err := c.store.Check(object, c.now+1000)
 	check(c.t, err)

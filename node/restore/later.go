@@ -21,12 +21,12 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
 		return nil
 	}
-	stored := r.ListBackupDir(ctx, listed)
-	if r.File != "" && r.BackupDir == backups.ParentLocation(r.File) { // ListBackupDir skips that directory
+	stored := r.ListExtraFilesInBackupDir(ctx, listed)
+	if r.File != "" && r.BackupDir == backups.ParentLocation(r.File) { // ListExtraFilesInBackupDir skips that directory
 		stored = r.listBeside(ctx)
 	}
 
-	later, timeline, continues := r.findLater(given, stored.WithSeriesPrefix(given.Owner+"-"))
+	later, timeline, continues := r.findLater(given, stored.FilterBySeriesPrefix(given.Owner+"-"))
 	if later == "" {
 		return nil
 	}

@@ -42,7 +42,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 		if len(r.Changes) == 0 {
 			around = r.listBeside(ctx)
 		}
-		timelines := around.WithSeriesPrefix(backups.RegistrySeriesName(h.Country, "")).Timelines()
+		timelines := around.FilterBySeriesPrefix(backups.RegistrySeriesName(h.Country, "")).Timelines()
 		if doubt := DescribeTimelineConflict(st.Timelines(), timelines); doubt != "" && r.Timeline == "" {
 			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
 		}

@@ -100,7 +100,7 @@ func (e *evidence) addCheckpoint(p *state.Publication, before registry.Millis) {
 
 // addResults records the seals and suspect commands in an applied entry.
 func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust TrustConfig, now time.Time) {
-	if made := entry.batch.Time.Time(); !trust.Unverified && lastbackup.InFuture(made, e.notBefore(now)) {
+	if made := entry.batch.Time.Time(); !trust.Unverified && lastbackup.IsInFuture(made, e.notBefore(now)) {
 		e.note(&finding{entry: entry, what: "is dated in the future, at " + wire.Time(entry.batch.Time).String() +
 			" (check this machine's clock)"})
 	}

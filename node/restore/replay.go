@@ -170,7 +170,7 @@ type unusableFile struct {
 // checkComplete returns an error if the files show that the registry had writes after the restored state.
 func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	needed := slices.DeleteFunc(slices.Clone(r.unusable), func(bad unusableFile) bool { return bad.last <= r.index })
-	if i := slices.IndexFunc(needed, func(bad unusableFile) bool { return backups.IsUnreadable(bad.err) }); i >= 0 {
+	if i := slices.IndexFunc(needed, func(bad unusableFile) bool { return backups.IsAccessError(bad.err) }); i >= 0 {
 		return r.advise(needed[i].err)
 	}
 	if len(needed) > 0 {
@@ -202,10 +202,10 @@ func (r *replayer) advise(err error) error {
 	}
 
 	switch {
-	case errors.Is(err, registry.Unavailable) && backups.IsUnreadable(err):
+	case errors.Is(err, registry.Unavailable) && backups.IsAccessError(err):
 		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: run the command again when the bucket works. "+
 			"If only this file stays unreadable, --until %s restores without it, and loses all later changes", err, until)
-	case errors.Is(err, registry.Unavailable) || backups.IsUnreadable(err):
+	case errors.Is(err, registry.Unavailable) || backups.IsAccessError(err):
 		return fmt.Errorf("%w. Nothing was restored, and nothing is lost: remove the cause, and run the command again", err)
 	case len(r.foreign) > 0:
 		return fmt.Errorf("%w. Nothing was restored. %s is of another registry, or from after a later restore or recovery. "+

@@ -60,7 +60,7 @@ func (r *Restore) install(ctx context.Context, in *backups.Reader,
 
 // plan chooses the files to restore. A restore, a test restore and PrintPlan all use it.
 func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
-	plan, err := r.Plan(ctx, backups.RegistrySeriesName(r.Country, ""), r.Changes...)
+	plan, err := r.PlanRestore(ctx, backups.RegistrySeriesName(r.Country, ""), r.Changes...)
 	if err != nil {
 		return plan, err
 	}
@@ -105,7 +105,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 			plan.Backups[i].Index = h.Index
 			return err
 		})
-		if backups.IsUnreadable(err) && !wentOn {
+		if backups.IsAccessError(err) && !wentOn {
 			return fmt.Errorf("%s may have the latest writes: %w. To restore without it, name another backup, and add --changes %s",
 				b.Path(), err, r.Destination)
 		}
@@ -235,7 +235,7 @@ func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 // isFaultOfBackup reports whether err was caused by the backup file rather than by the data directory.
 func isFaultOfBackup(err error) bool {
 	_, badArchive := errors.AsType[*archive.DamagedError](err)
-	return badArchive || errors.Is(err, backups.ErrDamaged) || errors.Is(err, backups.ErrNotEncrypted) || backups.IsUnreadable(err)
+	return badArchive || errors.Is(err, backups.ErrDamaged) || errors.Is(err, backups.ErrNotEncrypted) || backups.IsAccessError(err)
 }
 
 func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backups.Backup) (Result, error) {

@@ -160,7 +160,7 @@ func (b *startup) storeAdmission(admission AdmitReply) error {
 }
 
 // raiseTerm stores term as the node's Raft term, unless the stored one is higher. Raft must not be running.
-func (d *Data) raiseTerm(term uint64) error {
+func (d *NodeStorage) raiseTerm(term uint64) error {
 	stored, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
 	if err != nil && !notFound(err) {
 		return err

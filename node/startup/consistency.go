@@ -12,7 +12,7 @@ import (
 )
 
 // checkLogMatchesState returns an error if the Raft log and the state do not belong together.
-func (d *Data) checkLogMatchesState() error {
+func (d *NodeStorage) checkLogMatchesState() error {
 	durable, err := d.State.DurableIndex()
 	if err != nil {
 		return err
@@ -23,7 +23,7 @@ func (d *Data) checkLogMatchesState() error {
 
 // alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
 // run before anything else uses the log or the state.
-func (d *Data) alignLogWithSnapshot() error {
+func (d *NodeStorage) alignLogWithSnapshot() error {
 	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledIndexAndTerm()
 	index, term := d.State.Applied()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
@@ -38,7 +38,7 @@ const invalidStateFile = "unfit"
 
 // MarkStateInvalid writes a marker file that declares the current state invalid, so that the node refuses to start on that state
 // again.
-func (d *Data) MarkStateInvalid(why error) error {
+func (d *NodeStorage) MarkStateInvalid(why error) error {
 	return vfsutil.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
 }
 

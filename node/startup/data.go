@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Data is a node's persistent data: the Raft log, the state, and a few small records stored beside the log.
-type Data struct {
+// NodeStorage is a node's persistent data: the Raft log, the state, and a few small records stored beside the log.
+type NodeStorage struct {
 	Log            *raftlog.Log
 	State          *state.Store
 	StateDir       *fsm.Dir        // nil if this node cannot install snapshots
@@ -33,15 +33,15 @@ type Data struct {
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 
-// OpenData opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The callback
+// OpenNodeStorage opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The callback
 // is called with the cause if the log becomes unwritable.
-func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*Data, error) {
+func OpenNodeStorage(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*NodeStorage, error) {
 	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
 	if err != nil {
 		return nil, err
 	}
 
-	d := &Data{node: cfg.Name, dir: cfg.Dir, Log: log, State: st, StateDir: stateDir, HighWaterMarks: readHighWaterMarks(cfg.Dir)}
+	d := &NodeStorage{node: cfg.Name, dir: cfg.Dir, Log: log, State: st, StateDir: stateDir, HighWaterMarks: readHighWaterMarks(cfg.Dir)}
 	if err := d.load(); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
@@ -49,7 +49,7 @@ func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) 
 }
 
 // load reads the small records that are stored beside the Raft log.
-func (d *Data) load() error {
+func (d *NodeStorage) load() error {
 	scrubbed, err := readScrubbed(d.dir)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func (d *Data) load() error {
 }
 
 // empty reports whether both the log and the state are empty.
-func (d *Data) empty() (bool, error) {
+func (d *NodeStorage) empty() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
 	return index == 0 && last == 0, err
@@ -72,7 +72,7 @@ func (d *Data) empty() (bool, error) {
 
 // HasEntriesAfterBootstrap reports whether this node holds any entry after the bootstrap entry. If so, its cluster has already
 // been in operation.
-func (d *Data) HasEntriesAfterBootstrap() (bool, error) {
+func (d *NodeStorage) HasEntriesAfterBootstrap() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
 	return max(index, last) > bootstrapIndex, err
@@ -82,7 +82,7 @@ func (d *Data) HasEntriesAfterBootstrap() (bool, error) {
 const bootstrapIndex = 1
 
 // LastEntry returns index and term of the last entry that this node holds, in its log or in its state.
-func (d *Data) LastEntry() (index, term uint64) {
+func (d *NodeStorage) LastEntry() (index, term uint64) {
 	index, term = d.State.Applied()
 	last, err := d.Log.LastIndex()
 	if err != nil || last <= index {
@@ -98,7 +98,7 @@ func (d *Data) LastEntry() (index, term uint64) {
 
 // CommittedMembers returns the members in the newest committed Raft configuration, which the state stores, and the index of that
 // configuration's entry.
-func (d *Data) CommittedMembers() ([]raft.Server, uint64) {
+func (d *NodeStorage) CommittedMembers() ([]raft.Server, uint64) {
 	data, index := d.State.Configuration()
 	if len(data) == 0 {
 		return nil, 0
@@ -107,14 +107,14 @@ func (d *Data) CommittedMembers() ([]raft.Server, uint64) {
 }
 
 // Members returns CommittedMembers as a configuration.
-func (d *Data) Members() raft.Configuration {
+func (d *NodeStorage) Members() raft.Configuration {
 	servers, _ := d.CommittedMembers()
 	return raft.Configuration{Servers: servers}
 }
 
 // IsNonvoter reports whether name is a non-voting member in the committed configuration. Raft may already be using a
 // newer configuration, but that one can still be rolled back.
-func (d *Data) IsNonvoter(name string) bool {
+func (d *NodeStorage) IsNonvoter(name string) bool {
 	servers, _ := d.CommittedMembers()
 	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
 	return i >= 0 && servers[i].Suffrage != raft.Voter
@@ -123,14 +123,14 @@ func (d *Data) IsNonvoter(name string) bool {
 // IsRemovedInLocalConfig reports whether this node is missing from the configuration in its own state. Use the result only while
 // the node has no leader: a new member would seem removed while it catches up, because it replays configurations from before it
 // joined.
-func (d *Data) IsRemovedInLocalConfig() bool {
+func (d *NodeStorage) IsRemovedInLocalConfig() bool {
 	members := d.Members()
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
 }
 
 // configurations returns the Raft configuration stored in the state, followed by the later ones in the Raft log. Raft must not be
 // running.
-func (d *Data) configurations() ([]raft.Configuration, error) {
+func (d *NodeStorage) configurations() ([]raft.Configuration, error) {
 	all := []raft.Configuration{d.Members()}
 
 	applied, _ := d.State.Applied()
@@ -156,7 +156,7 @@ func (d *Data) configurations() ([]raft.Configuration, error) {
 }
 
 // newestConfiguration returns the configuration that a stopped node would start with.
-func (d *Data) newestConfiguration() (raft.Configuration, error) {
+func (d *NodeStorage) newestConfiguration() (raft.Configuration, error) {
 	all, err := d.configurations()
 	if err != nil {
 		return raft.Configuration{}, err
@@ -166,7 +166,7 @@ func (d *Data) newestConfiguration() (raft.Configuration, error) {
 
 // RegistryID returns the random ID of the registry to which this node's data belong. It is nil while the state has the
 // oldest format (cluster version 1), which stores no such ID.
-func (d *Data) RegistryID() []byte {
+func (d *NodeStorage) RegistryID() []byte {
 	name, ok := d.State.RegistryID()
 	if !ok {
 		return nil
@@ -186,10 +186,10 @@ const scrubbedFile = "scrubbed"
 
 // ScrubbedIndex returns the Raft index up to which erased data are physically gone. An erasure only deletes keys in the
 // database; a later scrub rewrites the files that still hold the old values.
-func (d *Data) ScrubbedIndex() uint64 { return d.scrubbed.Load() }
+func (d *NodeStorage) ScrubbedIndex() uint64 { return d.scrubbed.Load() }
 
 // SetScrubbedIndex durably records that erased data are physically gone up to the Raft index.
-func (d *Data) SetScrubbedIndex(index uint64) error {
+func (d *NodeStorage) SetScrubbedIndex(index uint64) error {
 	if err := vfsutil.Replace(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
 		return err
 	}
@@ -213,7 +213,7 @@ func readScrubbed(dir string) (uint64, error) {
 }
 
 // DuplicateNodeError returns the error with which a duplicate node exits: this process runs on a copy of another process's data.
-func (d *Data) DuplicateNodeError() error {
+func (d *NodeStorage) DuplicateNodeError() error {
 	return fmt.Errorf("%w, %s, at the address that its peers know: "+
 		"the data in %s are a copy of that other process's data. "+
 		"Either stop this process for good, or make it a separate node: give it its own name, certificate and empty directory, "+
@@ -223,7 +223,7 @@ func (d *Data) DuplicateNodeError() error {
 
 // readRecord reads and decodes a record from Raft's stable store. It returns nil if the key is missing. The parameter "what"
 // names the record in error messages.
-func readRecord[T any](d *Data, key []byte, what string) (*T, error) {
+func readRecord[T any](d *NodeStorage, key []byte, what string) (*T, error) {
 	data, err := d.Log.Get(key)
 	if err != nil && notFound(err) {
 		return nil, nil

@@ -80,8 +80,8 @@ func (r *HighWaterMarks) Get(name string) HighWaterMark {
 	return r.marks[name]
 }
 
-// All forgets the high-water marks of nodes that are not among the given members, and returns a copy of the rest.
-func (r *HighWaterMarks) All(members raft.Configuration) map[string]HighWaterMark {
+// PruneToMembers forgets the high-water marks of nodes that are not among the given members, and returns a copy of the rest.
+func (r *HighWaterMarks) PruneToMembers(members raft.Configuration) map[string]HighWaterMark {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -109,14 +109,14 @@ func (r *HighWaterMarks) Save() {
 }
 
 // OwnHighWaterMark returns this node's current high-water mark.
-func (d *Data) OwnHighWaterMark() HighWaterMark {
+func (d *NodeStorage) OwnHighWaterMark() HighWaterMark {
 	index, term := d.State.Applied()
 	return HighWaterMark{Generation: d.own.Generation, Index: index, Term: term}
 }
 
 // CoversHighWaterMark reports whether this node's data still include the high-water mark that a peer has recorded for it. Entries
 // in the Raft log qualify even if they are not applied yet.
-func (d *Data) CoversHighWaterMark(known HighWaterMark) bool {
+func (d *NodeStorage) CoversHighWaterMark(known HighWaterMark) bool {
 	switch index, _ := d.State.Applied(); {
 	case d.own.Generation != known.Generation:
 		return d.own.Generation > known.Generation // only data of an older generation were rolled back

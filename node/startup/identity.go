@@ -28,27 +28,27 @@ type identity struct {
 
 // identity reads the stored identity. It returns nil if there is none: the data are new, or from a release that did
 // not write one.
-func (d *Data) identity() (*identity, error) {
+func (d *NodeStorage) identity() (*identity, error) {
 	return readRecord[identity](d, keyIdentity, "whose data these are")
 }
 
 // setIdentity records that the data belong to this node, and begins a new generation at the given Raft term.
-func (d *Data) setIdentity(since uint64) error {
+func (d *NodeStorage) setIdentity(since uint64) error {
 	d.own = identity{Node: d.node, Generation: since}
 	return d.writeIdentity(d.own)
 }
 
 // Generation returns the Raft term in which the node's data last got a fresh start: by bootstrap, admission, restore or recovery.
-func (d *Data) Generation() uint64 { return d.own.Generation }
+func (d *NodeStorage) Generation() uint64 { return d.own.Generation }
 
 // MarkRolledBack records that the data were rolled back, and so lack entries that the node acknowledged.
-func (d *Data) MarkRolledBack() error {
+func (d *NodeStorage) MarkRolledBack() error {
 	marked := d.own // a copy: d.own must not change while Raft runs
 	marked.RolledBack = true
 	return d.writeIdentity(marked)
 }
 
-func (d *Data) writeIdentity(id identity) error {
+func (d *NodeStorage) writeIdentity(id identity) error {
 	data, err := peerrpc.Encode(id)
 	if err == nil {
 		err = d.Log.Set(keyIdentity, data)
@@ -60,7 +60,7 @@ func (d *Data) writeIdentity(id identity) error {
 }
 
 // checkIdentity loads the stored identity, and returns an error if the data belong to another node.
-func (d *Data) checkIdentity() error {
+func (d *NodeStorage) checkIdentity() error {
 	id, err := d.identity()
 	if err != nil || id == nil {
 		return err
@@ -73,7 +73,7 @@ func (d *Data) checkIdentity() error {
 }
 
 // setIdentityIfMissing stores an identity if there is none, because the data are new or from an earlier release.
-func (d *Data) setIdentityIfMissing() error {
+func (d *NodeStorage) setIdentityIfMissing() error {
 	id, err := d.identity()
 	if err != nil || id != nil {
 		return err
@@ -87,7 +87,7 @@ func (d *Data) setIdentityIfMissing() error {
 }
 
 // errForeignData returns the error for data that belong to another node.
-func (d *Data) errForeignData(other string) error {
+func (d *NodeStorage) errForeignData(other string) error {
 	registryOf := ""
 	if p := d.State.Policy(); p != nil {
 		registryOf = fmt.Sprintf(" of the registry of country %s", p.Country)

@@ -20,7 +20,7 @@ type Peers struct {
 	ProcessID uint64        // start time of this process in ns since 1970; distinguishes two processes with the same node name
 
 	cfg     Config
-	data    *Data
+	data    *NodeStorage
 	ctx     context.Context // ends when this node closes
 	learned learnedPeers    // peers that this node has heard of from other nodes
 	phase   atomic.Pointer[phase]

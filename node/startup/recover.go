@@ -38,7 +38,7 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOption
 	defer st.Close()
 
 	ignoreFailure := func(error) {} // there is no running cluster to stop
-	d, err := OpenData(cfg, st, stateDir, ignoreFailure)
+	d, err := OpenNodeStorage(cfg, st, stateDir, ignoreFailure)
 	if err != nil {
 		return Recovery{}, err
 	}
@@ -66,7 +66,7 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOption
 }
 
 // checkRecoverable returns an error if the node could not start on its data.
-func (d *Data) checkRecoverable() error {
+func (d *NodeStorage) checkRecoverable() error {
 	if empty, err := d.empty(); err != nil || empty {
 		return errors.Join(err, fmt.Errorf("there is no cluster data in %s", d.dir))
 	}
@@ -90,7 +90,7 @@ func (d *Data) checkRecoverable() error {
 }
 
 // becomeOnlyMember appends a Raft configuration in which this node is the only member.
-func (d *Data) becomeOnlyMember(cfg Config) (Recovery, error) {
+func (d *NodeStorage) becomeOnlyMember(cfg Config) (Recovery, error) {
 	members, err := d.newestConfiguration()
 	if err != nil {
 		return Recovery{}, err

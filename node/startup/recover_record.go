@@ -41,14 +41,14 @@ type RecoveryRecord struct {
 }
 
 // RecoveryRecord reads the stored record. It returns nil if this node was never recovered and never received a record.
-func (d *Data) RecoveryRecord() (*RecoveryRecord, error) {
+func (d *NodeStorage) RecoveryRecord() (*RecoveryRecord, error) {
 	return readRecord[RecoveryRecord](d, keyRecovered, "what this node keeps of having been recovered")
 }
 
 // recordRecovery stores the RecoveryRecord of a new recovery. index and term identify the entry that makes this node the only
 // member. The former members are the given peers, the members of all stored configurations, and the former members of an earlier
 // recovery.
-func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
+func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 // If this node already has a record, that record is from an earlier admission that did not complete. It may list former members
 // that have rejoined since, and this node would wrongly ignore them. So the received record replaces it, unless the stored record
 // has a higher term. In that case the sender missed a later recovery, which must have dropped the sender.
-func (d *Data) storeReceivedRecovery(received *RecoveryRecord) error {
+func (d *NodeStorage) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {
 		return err
@@ -101,7 +101,7 @@ func (d *Data) storeReceivedRecovery(received *RecoveryRecord) error {
 	return d.saveRecoveryRecord(*received)
 }
 
-func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
+func (d *NodeStorage) saveRecoveryRecord(r RecoveryRecord) error {
 	data, err := peerrpc.Encode(r)
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
 }
 
 // appendConfiguration records the former members, and then appends conf to the Raft log, in a term that no other node has used.
-func (d *Data) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer) error {
+func (d *NodeStorage) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer) error {
 	last, lastTerm := d.LastEntry()
 	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
 	if err != nil && !notFound(err) {
@@ -147,7 +147,7 @@ func distantTerm(last uint64) uint64 {
 // DivergencePoint returns where the current history may begin to differ from what clients saw before a restore or a recovery. The
 // point is given both as a position in the registry's log and as a Raft index. The third result is false if there has been no
 // restore or recovery since the current timeline began.
-func (d *Data) DivergencePoint() (position, index uint64, diverged bool, err error) {
+func (d *NodeStorage) DivergencePoint() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Current().StartIndex
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()

@@ -25,7 +25,7 @@ type SurvivorInfo struct {
 	SignedLog bool // the registry has published a checkpoint, so its clients expect proofs
 }
 
-func (d *Data) survivor() (SurvivorInfo, error) {
+func (d *NodeStorage) survivor() (SurvivorInfo, error) {
 	members, err := d.newestConfiguration()
 	if err != nil {
 		return SurvivorInfo{}, err
@@ -41,7 +41,7 @@ func (d *Data) survivor() (SurvivorInfo, error) {
 }
 
 // hasCheckpoint reports whether there is a signed checkpoint in the state, or in a Raft entry that is not applied yet.
-func (d *Data) hasCheckpoint() (bool, error) {
+func (d *NodeStorage) hasCheckpoint() (bool, error) {
 	if log := d.State.Log(); log.CurrentPublication() != nil || len(log.EarlierTimelineCheckpoints()) > 0 {
 		return true, nil
 	}

@@ -44,12 +44,12 @@ func (r *restoreRecord) sameBackup(other *restoreRecord) bool {
 const restoreIDBytes = 16
 
 // restoreRecord reads the stored restore record. It returns nil if this node was not restored.
-func (d *Data) restoreRecord() (*restoreRecord, error) {
+func (d *NodeStorage) restoreRecord() (*restoreRecord, error) {
 	return readRecord[restoreRecord](d, keyRestored, "what this node keeps of having been restored")
 }
 
 // recordRestoredMembers sets r.StartedWith and stores r. It must be called before Raft starts.
-func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) error {
+func (d *NodeStorage) recordRestoredMembers(r *restoreRecord, with map[string][]byte) error {
 	r.StartedWith = with
 	data, err := peerrpc.Encode(r)
 	if err != nil {
@@ -59,7 +59,7 @@ func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) e
 }
 
 // startRestoredAlone lets a restored node start without waiting for other nodes. On any other node it does nothing.
-func (d *Data) startRestoredAlone() error {
+func (d *NodeStorage) startRestoredAlone() error {
 	record, err := d.restoreRecord()
 	if err != nil || record == nil || record.StartedWith != nil {
 		return err

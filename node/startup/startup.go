@@ -38,7 +38,7 @@ type Config struct {
 // cluster or joins an existing one.
 type startup struct {
 	cfg        Config
-	data       *Data
+	data       *NodeStorage
 	others     *Peers
 	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
 
@@ -48,7 +48,7 @@ type startup struct {
 
 // PreparedNode is the result of Prepare: a node that may start Raft.
 type PreparedNode struct {
-	Data  *Data
+	Data  *NodeStorage
 	Peers *Peers
 
 	// MayParticipate is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether its data
@@ -59,14 +59,14 @@ type PreparedNode struct {
 // Prepare gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one. Prepare
 // waits as long as that takes, and reports to cfg.OnWait what it is waiting for. Cancelling ctx ends the wait. The caller must
 // cancel the lifetime context when the node closes.
-func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (PreparedNode, error) {
+func Prepare(ctx, lifetime context.Context, cfg Config, data *NodeStorage) (PreparedNode, error) {
 	process := uint64(time.Now().UnixNano())
 	return newStartup(lifetime, cfg, data, process).run(ctx)
 }
 
 // newStartup returns a startup for the node. The process argument distinguishes two processes with the same node name. The
 // lifetime context ends when the node closes.
-func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
+func newStartup(lifetime context.Context, cfg Config, data *NodeStorage, process uint64) *startup {
 	others := &Peers{cfg: cfg, data: data, ctx: lifetime, ProcessID: process}
 	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.RolledBack}
 	// Until Raft starts, the membership comes from the stored data, and b.answer serves the peers' calls.
@@ -110,12 +110,12 @@ func (b *startup) run(ctx context.Context) (_ PreparedNode, err error) {
 // answer serves the calls of other nodes. Before Raft starts, only the hello call is available, in which two nodes
 // exchange their status.
 func (b *startup) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
-	if err := peerrpc.CheckMethod(method); err != nil {
+	if err := peerrpc.CheckMethodSupported(method); err != nil {
 		return nil, err
 	}
 	if method == peerrpc.MethodHello {
 		hello := func(_ context.Context, q HelloRequest) (HelloReply, error) { return b.hello(from, q) }
-		return peerrpc.Respond(ctx, request, hello)
+		return peerrpc.ServeEncodedRequest(ctx, request, hello)
 	}
 	if b.rolledBack {
 		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailablef("node %s has an older copy of its data", b.cfg.Name))

@@ -47,7 +47,7 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 		{name: "a second recovery", before: early, learned: late, want: late},
 		{name: "a leader of before the second", before: late, learned: early, want: late},
 	} {
-		d := &Data{Log: openLog(t)}
+		d := &NodeStorage{Log: openLog(t)}
 		starting := newStartup(t.Context(), Config{}, d, 0)
 
 		// The node is admitted twice, in the terms 5 and 6. The record with the higher recovery term is the newer one. At equal

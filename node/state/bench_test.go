@@ -136,7 +136,7 @@ func benchRows(b *testing.B, def int) int {
 	if n, err := strconv.Atoi(os.Getenv("DCANN_BENCH_PASSPORTS")); err == nil {
 		return n
 	}
-	return testkit.BenchSize(def, 1000)
+	return testkit.BenchmarkProblemSize(def, 1000)
 }
 
 // BenchmarkApplyCreates measures creates in a nearly empty store on disk, without seals.

@@ -132,7 +132,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 
 // lookUp returns a subject's entry in the published map, and the proof of that entry.
 func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error) {
-	return trees.Prove(p, *p.pub.subjects, subject)
+	return trees.ProveSubject(p, *p.pub.subjects, subject)
 }
 
 // readLogRow reads the log entry at position, which must exist.

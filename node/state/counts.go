@@ -26,7 +26,7 @@ type RecordCounts struct {
 	OldestApplication registry.Millis
 }
 
-// RecordCounts returns the record counts from memory. The organisation counts are as of the last call to UpdateCounts.
+// RecordCounts returns the record counts from memory. The organisation counts are as of the last call to UpdateRecordCounts.
 func (s *Store) RecordCounts() RecordCounts {
 	var counts RecordCounts
 	if published := s.orgCounts.published.Load(); published != nil {
@@ -36,10 +36,10 @@ func (s *Store) RecordCounts() RecordCounts {
 	return counts
 }
 
-// UpdateCounts performs one step of counting records, which takes a few milliseconds. Call it again soon while the first result
+// UpdateRecordCounts performs one step of counting records, which takes a few milliseconds. Call it again soon while the first result
 // is true, and otherwise periodically. It reads nothing unless an organisation has changed, or the initial count is unfinished.
 // After an error, the next call repeats the step. The store must not be read-only.
-func (s *Store) UpdateCounts() (more bool, err error) {
+func (s *Store) UpdateRecordCounts() (more bool, err error) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/decline"
 )
 
-// organisationsPerStep is how many organisations one call of UpdateCounts reads.
+// organisationsPerStep is how many organisations one call of UpdateRecordCounts reads.
 const organisationsPerStep = 64
 
 // organisationCounter counts the organisations in memory. It reads each organisation once after the store is opened, and again

@@ -13,18 +13,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkCounts runs UpdateCounts to completion, and compares the result with a count of the decoded rows.
+// checkCounts runs UpdateRecordCounts to completion, and compares the result with a count of the decoded rows.
 func checkCounts(t failer, s *Store) RecordCounts {
 	t.Helper()
 	for more := true; more; {
 		var err error
-		more, err = s.UpdateCounts()
+		more, err = s.UpdateRecordCounts()
 		must(t, err)
 	}
 
 	passports := map[registry.Status]int64{registry.Active: 0, registry.Deactivated: 0, registry.Erased: 0, registry.Moved: 0}
 	organisations := map[string]int64{"pending": 0, "active": 0, "suspended": 0, "revoked": 0, "deactivated": 0}
-	must(t, s.Scan(context.Background(), func(key, value []byte) error {
+	must(t, s.ForEachRow(context.Background(), func(key, value []byte) error {
 		if key[0] != spaceRecord {
 			return nil
 		}

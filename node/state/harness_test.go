@@ -394,7 +394,7 @@ func (fx *fixture) newStrand(id string, provider registry.ID) registry.Disclosur
 func dump(t failer, s *Store) []string {
 	t.Helper()
 	var rows []string
-	must(t, s.Scan(context.Background(), func(k, v []byte) error {
+	must(t, s.ForEachRow(context.Background(), func(k, v []byte) error {
 		rows = append(rows, fmt.Sprintf("%q = %x", k, v))
 		return nil
 	}))

@@ -12,7 +12,7 @@ import (
 
 // This runs the two property tests with 60 random histories each.
 func TestStateInvariantsOnManyRandomHistories(t *testing.T) {
-	testkit.SetRapidChecks(t, 60)
+	testkit.SetRapidCaseCount(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
 }

@@ -387,7 +387,7 @@ func TestMoveOfLongHistoryIsPaginated(t *testing.T) {
 	pages := 0
 	for more := true; more; pages++ {
 		n.wantHome(alice, nil)
-		o, err := Parse(ArrivalCommand, from.arrivalOf(alice, alice.id))
+		o, err := ParseSigned(ArrivalCommand, from.arrivalOf(alice, alice.id))
 		must(t, err)
 		p, _, err := to.store.Check(o, to.now)
 		must(t, err)

@@ -131,7 +131,7 @@ func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosur
 
 // submitOnePage proposes one command for a statement with its attached bundle. A large bundle needs several commands.
 func (fx *fixture) submitOnePage(t CommandType, raw []byte) (Result, error) {
-	o, err := Parse(t, raw)
+	o, err := ParseSigned(t, raw)
 	if err != nil {
 		return Result{}, err
 	}

@@ -21,7 +21,7 @@ import (
 // countRows counts the rows whose keys begin with space.
 func (fx *fixture) countRows(space byte) (n int) {
 	fx.t.Helper()
-	must(fx.t, fx.store.Scan(fx.t.(*testing.T).Context(), func(k, _ []byte) error {
+	must(fx.t, fx.store.ForEachRow(fx.t.(*testing.T).Context(), func(k, _ []byte) error {
 		if k[0] == space {
 			n++
 		}

@@ -163,7 +163,7 @@ func FuzzRows(f *testing.F) {
 	fx := fixtureOn(f, s)
 	fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))
 
-	err := s.Scan(f.Context(), func(k, v []byte) error {
+	err := s.ForEachRow(f.Context(), func(k, v []byte) error {
 		f.Add(k[0], bytes.Clone(v))
 		return nil
 	})

@@ -209,7 +209,7 @@ func (s *Store) loadPass() error {
 
 	// Earlier releases store no pass, but they dequeue each erasure once its data is wiped. So an empty queue means that all
 	// erased data is wiped.
-	if oldest, _, err := s.OldestErasure(); err == nil && oldest == 0 {
+	if oldest, _, err := s.OldestQueuedErasure(); err == nil && oldest == 0 {
 		erasure := s.LastErasureIndex()
 		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}
 	}

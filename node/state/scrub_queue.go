@@ -22,9 +22,9 @@ func (a *applier) queueScrub(key []byte) {
 	a.w.applied.Erasure = a.w.applied.Index
 }
 
-// OldestErasure returns the Raft index of the first erasure that is still queued, or 0 if there is none. It also returns the
+// OldestQueuedErasure returns the Raft index of the first erasure that is still queued, or 0 if there is none. It also returns the
 // erasure's time by the leader's clock. That time is 0 if an earlier release queued the erasure.
-func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
+func (s *Store) OldestQueuedErasure() (index uint64, at registry.Millis, err error) {
 	it, err := s.queueBetween(0, s.LastErasureIndex())
 	if err != nil {
 		return 0, 0, err

@@ -203,7 +203,7 @@ func TestErasureDuringScrubIsQueuedForNextScrub(t *testing.T) {
 	}
 
 	must(t, s.DequeueErasures(t.Context(), s.LastErasureIndex()))
-	if index, _, err := s.OldestErasure(); index != 2 {
+	if index, _, err := s.OldestQueuedErasure(); index != 2 {
 		t.Errorf("the oldest queued erasure is %d (%v), want 2", index, err)
 	}
 }

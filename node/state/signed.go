@@ -127,9 +127,9 @@ func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
 	return out.apply(a)
 }
 
-// Parse parses the object that a client sent for a command of type t. It checks size and form. A bad signature is
+// ParseSigned parses the object that a client sent for a command of type t. It checks size and form. A bad signature is
 // reported later, by Store.Check. The error's kind is TooLarge or Invalid.
-func Parse(t CommandType, raw []byte) (registry.Signed, error) {
+func ParseSigned(t CommandType, raw []byte) (registry.Signed, error) {
 	if t == ApprovalCommandType {
 		return parseApproval(raw)
 	}

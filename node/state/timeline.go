@@ -37,10 +37,10 @@ func (l Timelines) Current() Timeline {
 	return l[len(l)-1]
 }
 
-// SharedPrefix returns the history that the timeline with this number shares with the current timeline: the log entries before
+// SharedHistoryEnd returns the history that the timeline with this number shares with the current timeline: the log entries before
 // the returned position, and the Raft entries up to the returned index. For the current timeline, both are math.MaxUint64. Number
 // 0 also means the current timeline. The last result is false if there is no timeline with this number.
-func (l Timelines) SharedPrefix(number uint64) (position, index uint64, known bool) {
+func (l Timelines) SharedHistoryEnd(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
 	if number == 0 {

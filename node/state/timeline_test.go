@@ -134,7 +134,7 @@ func TestTimelineCommandNeedsClusterVersion2(t *testing.T) {
 	}
 }
 
-// Timelines.SharedPrefix returns how much of an earlier timeline's history is still part of the current timeline.
+// Timelines.SharedHistoryEnd returns how much of an earlier timeline's history is still part of the current timeline.
 func TestSharedPrefixOfTimelines(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
@@ -160,12 +160,12 @@ func TestSharedPrefixOfTimelines(t *testing.T) {
 	}
 
 	for number, want := range cases {
-		if position, index, known := l.SharedPrefix(number); position != want.position || index != want.index || known != want.known {
+		if position, index, known := l.SharedHistoryEnd(number); position != want.position || index != want.index || known != want.known {
 			t.Errorf("Shared(%d) = %d, %d, %t, want %+v", number, position, index, known, want)
 		}
 	}
 
-	if position, _, known := Timelines(nil).SharedPrefix(0); position != all || !known {
+	if position, _, known := Timelines(nil).SharedHistoryEnd(0); position != all || !known {
 		t.Errorf("without timelines: Shared(0) = %d, %t, want everything and true", position, known)
 	}
 }

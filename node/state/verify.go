@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// Scan calls f with every replicated row of one snapshot, in key order. key and value are valid only during the call
+// ForEachRow calls f with every replicated row of one snapshot, in key order. key and value are valid only during the call
 // of f.
-func (s *Store) Scan(ctx context.Context, f func(key, value []byte) error) error {
+func (s *Store) ForEachRow(ctx context.Context, f func(key, value []byte) error) error {
 	snap := s.snapshot()
 	defer snap.close()
 	return scan(ctx, snap.Snapshot, f)

@@ -71,7 +71,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	}{
 		"a valid history": {func(r R) {
 			r.UpdateAlice()
-			r.SetAcceptance(false)
+			r.SetStrandAccepted(false)
 			r.SetVaultEndpoint("https://a.example/")
 			erase(r, 73*time.Hour)
 		}, ""},
@@ -87,7 +87,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 		"a wrong map": {func(r R) {
 			f := r.Fork()
 			r.UpdateAlice()
-			r.ReplaceMap(f)
+			r.CopyMapFrom(f)
 		}, "seals a wrong map"},
 		"an erase of an active record": {R.EraseAlice, "was not deactivated"},
 		"an early erase":               {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
@@ -164,7 +164,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 
 	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
 	wrongRoot.Root[0]++
-	wrongTimeline := large.SealAndProof()
+	wrongTimeline := large.SealWithProof()
 	wrongTimeline.Seal.Epoch++
 
 	both := []string{small.Note, large.Note}
@@ -175,9 +175,9 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size, large))},
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size-1, large))},
 		{Claim: Fork, Checkpoints: []string{small.Note, stranger.Note}},
-		{Claim: Shrink, Seals: []proof.Sealed{large.SealAndProof(), small.SealAndProof()}},
-		{Claim: Restart, Seals: []proof.Sealed{small.SealAndProof(), wrongTimeline}},
-		{Claim: Clock, Seals: []proof.Sealed{small.SealAndProof()}},
+		{Claim: Shrink, Seals: []proof.Sealed{large.SealWithProof(), small.SealWithProof()}},
+		{Claim: Restart, Seals: []proof.Sealed{small.SealWithProof(), wrongTimeline}},
+		{Claim: Clock, Seals: []proof.Sealed{small.SealWithProof()}},
 	} {
 		files = append(files, e.Line())
 	}

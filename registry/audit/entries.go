@@ -58,7 +58,7 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 func (c *Checker) checkRecordLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
 	status := o.Status.Record()
-	orgStatus := o.Status.Organisation()
+	orgStatus := o.Status.AccreditationPart()
 
 	switch {
 	case status == merkle.Erased:

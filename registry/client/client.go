@@ -114,7 +114,7 @@ func New(baseURL string, o Options) (*Client, error) {
 // NewTransport returns a transport with the proxy and TLS settings of http.DefaultTransport. It keeps up to 128 idle connections
 // to a registry, and drops a connection that has stalled.
 func NewTransport() *http.Transport {
-	t := outbound.New(nil)
+	t := outbound.NewTransport(nil)
 	if standard, ok := http.DefaultTransport.(*http.Transport); ok {
 		standard = standard.Clone()
 		t.Proxy = standard.Proxy

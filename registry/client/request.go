@@ -160,7 +160,7 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	case err != nil:
 		return answer{}, unreachable(r.base, err)
 	case int64(len(body)) > r.limit && !r.hasAcceptedType(res):
-		outbound.ReportWrongServer(res)
+		outbound.ResetPoolAfterWrongServer(res)
 		return answer{}, noRegistryf("%s, and its answer is longer than %d bytes", notARegistry(r, res, nil), r.limit)
 	case int64(len(body)) > r.limit:
 		return answer{}, registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", r.limit)

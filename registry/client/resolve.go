@@ -180,7 +180,7 @@ func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	fresh := r.Proof != nil && !r.Proof.Stale
 	if fresh {
 		country, _ := proof.SplitOrigin(r.Proof.Origin)
-		c.outages.Succeeded(string(country), string(r.ID))
+		c.outages.RecordSuccess(string(country), string(r.ID))
 	}
 
 	for _, s := range r.Strands {
@@ -191,7 +191,7 @@ func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 
 		country := string(provider.Country())
 		if fresh && s.Withheld == "" {
-			c.outages.Succeeded(country, string(provider))
+			c.outages.RecordSuccess(country, string(provider))
 		}
 		if s.Withheld == registry.CountryUnreachable && c.outages.Failed(country, string(provider), listretry.UnknownWait) {
 			awaited = provider

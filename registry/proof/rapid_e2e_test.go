@@ -10,7 +10,7 @@ import (
 
 // This test checks more random histories than a plain "go test" does.
 func TestVerifyOnManyRandomHistories(t *testing.T) {
-	testkit.SetRapidChecks(t, 60)
+	testkit.SetRapidCaseCount(t, 60)
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }
 

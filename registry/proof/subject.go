@@ -125,7 +125,7 @@ func (s *Subject) Status() registry.Status {
 
 // OrgStatus returns an organisation's status, or "" for a passport. The result is meaningless for other kinds of subject.
 func (s *Subject) OrgStatus() registry.OrgStatus {
-	switch s.Opening.Status.Organisation() {
+	switch s.Opening.Status.AccreditationPart() {
 	case merkle.OrgPending:
 		return registry.OrgPending
 	case merkle.OrgActive:

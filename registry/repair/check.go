@@ -49,7 +49,7 @@ func (m Mark) Check(record *proof.Subject) NeededRepairs {
 	} else {
 		n = NeededRepairs{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
 	}
-	if m.Status.Organisation() == merkle.OrgRevoked && record.OrgStatus() != registry.OrgRevoked {
+	if m.Status.AccreditationPart() == merkle.OrgRevoked && record.OrgStatus() != registry.OrgRevoked {
 		n.Operator = "it was revoked, which is final: the registry's operator must revoke it again"
 	}
 	return n
@@ -76,7 +76,7 @@ func (m Mark) checkCount(record *proof.Subject) (n NeededRepairs) {
 	}
 
 	// The backup had fewer than m.Count entries, so a status at or after that position was signed since the restore.
-	was := m.Status.Organisation()
+	was := m.Status.AccreditationPart()
 	suspensionEnded := was == merkle.OrgSuspended && record.OrgStatus() != registry.OrgSuspended
 	accredited := was == merkle.OrgPending && record.OrgStatus() == registry.OrgActive
 	if (suspensionEnded || accredited) && record.LastStatusAt() < m.Count {

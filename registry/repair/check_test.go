@@ -93,7 +93,7 @@ func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
 			play(t, restored, test.after)
 			record, _ := proveProvider(t, restored)
 
-			got := rogue.Must(Parse(stored)).Check(record)
+			got := rogue.Must(ParseMark(stored)).Check(record)
 			if got.IsEmpty() != (test.want == "") || !strings.Contains(got.String(), test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
@@ -107,7 +107,7 @@ func TestParseRejectsDamagedInput(t *testing.T) {
 		flipped := slices.Clone(stored)
 		flipped[i] ^= 1
 		for name, damaged := range map[string][]byte{"flipped": flipped, "truncated": stored[:i]} {
-			if _, err := Parse(damaged); !errors.Is(err, ErrDamaged) {
+			if _, err := ParseMark(damaged); !errors.Is(err, ErrDamaged) {
 				t.Errorf("%s at byte %d: got %v, want ErrDamaged", name, i, err)
 			}
 		}

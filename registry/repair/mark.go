@@ -127,7 +127,7 @@ func (m Mark) Before(other Mark) bool {
 
 const format = 1
 
-// ErrDamaged is returned by Parse for corrupt input.
+// ErrDamaged is returned by ParseMark for corrupt input.
 var ErrDamaged = errors.New("the stored summary of a record is damaged")
 
 // Bytes encodes m for storage. All numbers are big-endian:
@@ -146,8 +146,8 @@ func (m Mark) Bytes() []byte {
 	return binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw))
 }
 
-// Parse decodes the output of Mark.Bytes.
-func Parse(raw []byte) (m Mark, _ error) {
+// ParseMark decodes the output of Mark.Bytes.
+func ParseMark(raw []byte) (m Mark, _ error) {
 	end := len(raw) - crc32.Size
 	if end < 1 || binary.BigEndian.Uint32(raw[end:]) != crc32.ChecksumIEEE(raw[:end]) {
 		return m, ErrDamaged

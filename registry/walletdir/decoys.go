@@ -105,7 +105,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 	}
 
 	if inv.dir != "" {
-		_ = Write(path, knownDecoys{Version, decoys}) // if this fails, the holder is asked again next time
+		_ = Write(path, knownDecoys{FileFormatVersion, decoys}) // if this fails, the holder is asked again next time
 	}
 	return decoys, nil
 }

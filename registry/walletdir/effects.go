@@ -11,27 +11,27 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Effect describes one change that an operation makes.
-type Effect struct {
+// OperationEffect describes one change that an operation makes.
+type OperationEffect struct {
 	Text string
 	Loss bool // the change removes something
 }
 
-// Effects lists all changes that an operation makes.
-type Effects []Effect
+// OperationEffects lists all changes that an operation makes.
+type OperationEffects []OperationEffect
 
-func (e *Effects) add(loss bool, format string, args ...any) {
-	*e = append(*e, Effect{fmt.Sprintf(format, args...), loss})
+func (e *OperationEffects) add(loss bool, format string, args ...any) {
+	*e = append(*e, OperationEffect{fmt.Sprintf(format, args...), loss})
 }
 
 // HasRemoval reports whether any effect removes something.
-func (e Effects) HasRemoval() bool {
-	return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss })
+func (e OperationEffects) HasRemoval() bool {
+	return slices.ContainsFunc(e, func(e OperationEffect) bool { return e.Loss })
 }
 
 // HasUnknownStrand reports whether an effect concerns an unknown strand, which StrandInventory.Fetch might identify.
-func (e Effects) HasUnknownStrand() bool {
-	return slices.ContainsFunc(e, func(e Effect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
+func (e OperationEffects) HasUnknownStrand() bool {
+	return slices.ContainsFunc(e, func(e OperationEffect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
 }
 
 const (
@@ -40,7 +40,7 @@ const (
 )
 
 // Texts returns the description of each effect, or "nothing changed".
-func (e Effects) Texts() (texts []string) {
+func (e OperationEffects) Texts() (texts []string) {
 	for _, effect := range e {
 		texts = append(texts, effect.Text)
 	}
@@ -51,7 +51,7 @@ func (e Effects) Texts() (texts []string) {
 }
 
 // EffectsOf returns the effects of the operation with this sequence number.
-func (inv *StrandInventory) EffectsOf(seq uint64) Effects {
+func (inv *StrandInventory) EffectsOf(seq uint64) OperationEffects {
 	before := new(registry.Record)
 	for earlier := seq; earlier > 0; earlier-- {
 		if record := inv.History.Operation(earlier - 1).Operation.Record; record != nil {
@@ -64,7 +64,7 @@ func (inv *StrandInventory) EffectsOf(seq uint64) Effects {
 
 // EffectsOfUndoneOperation is like EffectsOf, for an operation that is being undone. It does not warn about the consequences of
 // an identity change, because the undo ends those consequences.
-func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) Effects {
+func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) OperationEffects {
 	e := inv.EffectsOf(seq)
 	for i := range e {
 		if e[i].Text == identityChanged {
@@ -91,14 +91,14 @@ func PublicEffects(history *registry.Replay, seq uint64) []string {
 
 // PreviewEffects returns the effects that a planned operation (next) would have if it disclosed the given strands. For an
 // organisation, next.Iat must be set, because that time distinguishes a stolen key from a retired one.
-func (inv *StrandInventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
+func (inv *StrandInventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) OperationEffects {
 	inv.add(strands)
 	return inv.effects(inv.History.InForce(), next, inv.IsComplete())
 }
 
 // effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests in that
 // record are decoys.
-func (inv *StrandInventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
+func (inv *StrandInventory) effects(before *registry.Record, op registry.Content, complete bool) (e OperationEffects) {
 	l := inv.History.Lineage()
 	switch op.Act {
 	case registry.Create:
@@ -142,7 +142,7 @@ func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }
 
-func (e *Effects) rotation(before, after []jws.Multikey) {
+func (e *OperationEffects) rotation(before, after []jws.Multikey) {
 	gone := without(before, after)
 	added := without(after, before)
 	for _, key := range gone {
@@ -160,7 +160,7 @@ func (e *Effects) rotation(before, after []jws.Multikey) {
 
 // listed adds the effects of changes to a record's listed keys. The "stolen" parameter holds the keys that the new record
 // declares stolen.
-func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey) {
+func (e *OperationEffects) listed(previous, next *registry.Record, stolen []jws.Multikey) {
 	before := previous.Keys
 	after := next.Keys
 	find := func(list []registry.Key, k registry.Key) int {
@@ -203,7 +203,7 @@ func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey)
 	}
 }
 
-func (inv *StrandInventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e Effects) {
+func (inv *StrandInventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e OperationEffects) {
 	left := without(before, op.Record.Strands)
 	came := without(op.Record.Strands, before)
 	removed := inv.among(left)

@@ -62,7 +62,7 @@ func endpointText(at registry.Endpoint) string {
 }
 
 // identityEffect returns the effect to report if op changes the organisation's identity.
-func (inv *StrandInventory) identityEffect(op registry.Content) Effect {
+func (inv *StrandInventory) identityEffect(op registry.Content) OperationEffect {
 	returnsTo := func(o registry.Accepted) bool {
 		return o.Operation.Seq < op.Seq && o.Operation.Record != nil && o.Operation.Record.SameIdentity(op.Record)
 	}
@@ -71,11 +71,11 @@ func (inv *StrandInventory) identityEffect(op registry.Content) Effect {
 	known := last.Status == registry.OrgActive // a history fetched for signing has no accreditation
 	switch {
 	case known && returnsTo(inv.History.Operations()[last.Seq]):
-		return Effect{Text: "identity changed back to the accredited one"}
+		return OperationEffect{Text: "identity changed back to the accredited one"}
 	case !known && slices.ContainsFunc(inv.History.Operations(), returnsTo):
-		return Effect{Text: identityReturned, Loss: true}
+		return OperationEffect{Text: identityReturned, Loss: true}
 	}
-	return Effect{Text: identityChanged, Loss: true}
+	return OperationEffect{Text: identityChanged, Loss: true}
 }
 
 const (
@@ -84,7 +84,7 @@ const (
 	identityReturned = "identity changed back to an earlier one: if that one is still accredited, the organisation is active at once"
 )
 
-func (e *Effects) organisation(before, after *registry.Record, identity Effect, country func(registry.Country) string) {
+func (e *OperationEffects) organisation(before, after *registry.Record, identity OperationEffect, country func(registry.Country) string) {
 	member := func(name string, of func(*registry.Record) string) {
 		switch was, is := of(before), of(after); {
 		case was == is:

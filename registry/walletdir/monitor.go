@@ -151,7 +151,7 @@ func (m Monitor) notify(s *checkState, n Notice) error {
 // error, the function is therefore still called, with an empty state and with "remembers" set to false.
 func (m Monitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
-	s := checkState{V: Version}
+	s := checkState{V: FileFormatVersion}
 	err := Read(path, &s)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		err = Write(path, s)
@@ -160,7 +160,7 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 		return errors.Join(change(new(checkState), false), err)
 	}
 	err = change(&s, true)
-	s.V = Version
+	s.V = FileFormatVersion
 	writeErr := Write(path, s)
 	return cmp.Or(err, writeErr)
 }

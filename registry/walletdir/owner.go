@@ -74,6 +74,6 @@ func (o Owner) UnfinishedSetupError(dir wallet.Dir) error {
 }
 
 func (o Owner) Write(dir wallet.Dir) error {
-	o.V = Version
+	o.V = FileFormatVersion
 	return Write(Path(dir, ownerFile), o)
 }

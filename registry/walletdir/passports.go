@@ -17,8 +17,8 @@ import (
 
 // This file lists the passports that a wallet directory has changed or checked. It queries no registry.
 
-// Passport is the locally stored information about a passport.
-type Passport struct {
+// PassportSummary is the locally stored information about a passport.
+type PassportSummary struct {
 	ID       registry.ID      `json:"id"`
 	Own      bool             `json:"own"`             // the wallet has its device keys
 	Status   registry.Status  `json:"status,omitzero"` // as of the last known operation
@@ -54,14 +54,14 @@ func RecordSentOperation(dir wallet.Dir, registryURL string, l wallet.Letter) er
 	if _, unknown := os.Stat(path); unknown != nil && (op.Record == nil || op.Record.Kind != registry.Passport) {
 		return nil
 	}
-	return Write(path, lastSent{Version, registryURL, l.Object})
+	return Write(path, lastSent{FileFormatVersion, registryURL, l.Object})
 }
 
-type byID map[registry.ID]*Passport
+type byID map[registry.ID]*PassportSummary
 
-func (all byID) of(id registry.ID) *Passport {
+func (all byID) of(id registry.ID) *PassportSummary {
 	if all[id] == nil {
-		all[id] = &Passport{ID: id}
+		all[id] = &PassportSummary{ID: id}
 	}
 	return all[id]
 }
@@ -77,7 +77,7 @@ func (all byID) saw(op *registry.Operation) {
 
 // ListPassports returns the passports that a wallet directory has changed or checked. The error reports the files that were
 // skipped.
-func ListPassports(dir wallet.Dir) (list []*Passport, damage error) {
+func ListPassports(dir wallet.Dir) (list []*PassportSummary, damage error) {
 	all := byID{}
 	for _, path := range jsonFiles(dir, "proofs") {
 		if err := all.readProof(path); err != nil {
@@ -156,7 +156,7 @@ func (all byID) readSent(path string) error {
 	return nil
 }
 
-func (p *Passport) complete(dir wallet.Dir) error {
+func (p *PassportSummary) complete(dir wallet.Dir) error {
 	if p.last == nil || p.Status != "" {
 		return nil
 	}

@@ -43,7 +43,7 @@ func WriteUnsignedChange(ctx context.Context, path string, c *client.Client, inv
 		return err
 	}
 
-	f := unsignedFile{V: Version, Draft: draft.Object, Policy: about.Policy, Names: map[registry.ID]string{}}
+	f := unsignedFile{V: FileFormatVersion, Draft: draft.Object, Policy: about.Policy, Names: map[registry.ID]string{}}
 	if _, f.History, err = c.Replay(ctx, draft.ID); err != nil {
 		return err
 	}
@@ -68,11 +68,11 @@ type UnsignedChange struct {
 
 // ParseUnsignedChange parses a file that WriteUnsignedChange wrote. name is the file's name, for error messages.
 func ParseUnsignedChange(name string, text []byte) (u UnsignedChange, err error) {
-	if err := formatversion.CheckJSON(name, text, Version); err != nil {
+	if err := formatversion.CheckJSON(name, text, FileFormatVersion); err != nil {
 		return u, err
 	}
 	var f unsignedFile
-	if err := json.Unmarshal(text, &f); err != nil || f.V != Version || f.Draft == "" {
+	if err := json.Unmarshal(text, &f); err != nil || f.V != FileFormatVersion || f.Draft == "" {
 		return u, errtag.NoUnsignedFile.Wrap(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
 			name))
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Version is the value of the field "v" in each file that this package writes.
-const Version = 1
+// FileFormatVersion is the value of the field "v" in each file that this package writes.
+const FileFormatVersion = 1
 
 // Read decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
 func Read(path string, into any) error {
@@ -23,7 +23,7 @@ func Read(path string, into any) error {
 	if err != nil {
 		return err
 	}
-	if err := formatversion.CheckJSON(path, text, Version); err != nil {
+	if err := formatversion.CheckJSON(path, text, FileFormatVersion); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
@@ -32,16 +32,16 @@ func Read(path string, into any) error {
 	return nil
 }
 
-// ReadStreaming is like Read, but does not hold the whole file in memory. The version argument must point to the "v" field of the
+// ReadJSONStreaming is like Read, but does not hold the whole file in memory. The version argument must point to the "v" field of the
 // value being decoded.
-func ReadStreaming(path string, into any, version *int) error {
+func ReadJSONStreaming(path string, into any, version *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	err = json.UnmarshalRead(f, into)
-	if err == nil && *version == Version {
+	if err == nil && *version == FileFormatVersion {
 		return nil
 	}
 	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release

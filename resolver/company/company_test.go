@@ -160,7 +160,7 @@ func TestTokenIsNotRequestedFromUnverifiedProvider(t *testing.T) {
 
 	// The provider's record cannot be verified.
 	g.Aud = s.vault.ID
-	s.SetFault(s.vault.ID, gatetest.RespondFalseNotFound)
+	s.SetFault(s.vault.ID, gatetest.RespondNotFoundWithoutProof)
 	s.wantReason(grant.Unverifiable, errOf(s.accept(&g)))
 
 	// The provider is suspended.

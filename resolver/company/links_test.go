@@ -19,7 +19,7 @@ import (
 func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")
-	bob := s.Passport()
+	bob := s.NewPassport()
 	attestation := telecom.Attest(s.alice)
 	asked := defaultAsk()
 	asked.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}

@@ -268,7 +268,7 @@ func TestCopiedOrAlteredRecordFilesAreDetected(t *testing.T) {
 		"2026-01 copy [] 0/1 valid:shop")
 
 	// The signature is void in another holder's vault.
-	s.alice = s.Passport()
+	s.alice = s.NewPassport()
 	s.path = s.addStrand(s.alice, s.vault)
 	s.put("2026-01.added-1.ndjson", signed)
 	s.wantRecords(s.grantAccess(s.shop, nil), allMonths, "", "2026-01 added [a] 0/0 void:false-signature")
@@ -294,7 +294,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	// The shop's registry is down, then returns unverifiable responses, and then recovers.
 	s.SetFault(s.shop.ID, gatetest.RespondUnavailable)
 	wantSignature("unchecked:country-unreachable")
-	s.SetFault(s.shop.ID, gatetest.RespondFalseNotFound)
+	s.SetFault(s.shop.ID, gatetest.RespondNotFoundWithoutProof)
 	wantSignature("unchecked:unverifiable")
 	s.SetFault(s.shop.ID, nil)
 

@@ -101,7 +101,7 @@ func TestSignInWithoutGrant(t *testing.T) {
 func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
 	earlier := s.alice.GiveGrant(s.vault, s.approval())
-	bob := s.Passport()
+	bob := s.NewPassport()
 	s.askToSignIn(defaultAsk())
 	in := rogue.Must(s.signIn(s.alice.Grant, earlier))
 	s.noError(read(in.Access, in.Access.Locations()[0]))

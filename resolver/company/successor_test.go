@@ -89,7 +89,7 @@ func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 	old := s.newAccess().Grant()
 	s.AdvanceClock(time.Second) // so that the second passport and vault get different IDs
 	other := s.Vault(nil)
-	mallory := s.Passport()
+	mallory := s.NewPassport()
 	alicePath := s.addStrand(s.alice, other)
 	malloryPath := s.addStrand(mallory, other)
 

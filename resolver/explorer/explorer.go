@@ -84,7 +84,7 @@ func ServeStyle(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages
 
 func serveFile(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Cache-Control", "max-age=3600")
-	http.ServeFileFS(httpservice.NoStoreForErrors(w), r, files, name)
+	http.ServeFileFS(httpservice.WithNoStoreOnError(w), r, files, name)
 }
 
 // page is the data passed to a page's template.

@@ -78,7 +78,7 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 		rate := float64(rc.MissesPerSecond)
 		burst := missBurstSeconds * rate
 		p.misses = limit.NewRateLimiter(rate, burst)
-		p.missesByID = limit.NewBuckets[missedID](rate/missShares, burst/missShares)
+		p.missesByID = limit.NewTokenBuckets[missedID](rate/missShares, burst/missShares)
 	}
 
 	// Set no idle expiry for cached responses, because rendering one again may require reading and decoding a stored proof.
@@ -92,9 +92,9 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	s.RegisterBudgetGauge("lines", func() float64 { return 0 }) // a resolver accepts no writes, but exports a node's metrics
 
 	get := []string{http.MethodGet, http.MethodHead}
-	s.Route(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
-	s.Route(get, wire.PathChangeFeed, p.changes).Vary = lookup.ValueVaryCoding
-	s.ServeHome(explorer.TemplateFuncs, p.index)
+	s.AddRoute(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
+	s.AddRoute(get, wire.PathChangeFeed, p.changes).Vary = lookup.ValueVaryCoding
+	s.RegisterHomePage(explorer.TemplateFuncs, p.index)
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.Echo.RouteNotFound(path, s.notServedByResolver)
 	}
@@ -144,7 +144,7 @@ type resolverRecords struct {
 
 	// The rate limits on cache misses, per client address and per address and identifier. Both are nil if misses are unlimited.
 	misses     *limit.RateLimiter
-	missesByID *limit.Buckets[missedID]
+	missesByID *limit.TokenBuckets[missedID]
 }
 
 // ReadBarrier never waits, and returns empty freshness headers, because a resolver derives those headers from each record's

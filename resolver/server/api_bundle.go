@@ -22,7 +22,7 @@ import (
 // that history. A resolver ignores the parameter, and sends them all.
 func (p *resolverRecords) bundle(c *echo.Context) error {
 	r := c.Request()
-	id, err := lookup.IDParam(c)
+	id, err := lookup.ParseIDParam(c)
 	if err != nil {
 		return err
 	}

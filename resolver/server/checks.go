@@ -19,7 +19,7 @@ func (s *Server) Checks() readiness.List {
 	return append(zonewatch.ReadinessChecks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),
 		readiness.Fail.Check("cache", s.store.check()),
-		readiness.Warn.CheckWithProblemIf("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
+		readiness.Warn.NewConditionalCheck("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
 		readiness.Warn.Check("countries", s.failingCountries()...))
 }
 
@@ -31,7 +31,7 @@ func (s *Server) checkZone() error {
 	// Look up a country that cannot exist. A valid zone returns Untrusted ("not listed"), so any other error means that the zone
 	// itself is unusable.
 	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
-		return zonewatch.WithRefreshWarnings(s.zone, err)
+		return zonewatch.AppendRefreshWarnings(s.zone, err)
 	}
 	return nil
 }

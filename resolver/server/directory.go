@@ -113,7 +113,7 @@ func (s *Server) ActiveOrganisations(ctx context.Context, c Country, role regist
 func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry, role registry.Role) (*resolver.Result, error) {
 	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
 	party := resolver.Party(r, err)
-	if !IsActive(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
+	if !IsActiveInRole(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
 		r, err = s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true, Fresh: true})
 		party = resolver.Party(r, err)
 	}
@@ -121,14 +121,14 @@ func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry
 	if party.Unproved != nil { // the record could not be verified
 		return nil, party.Unproved
 	}
-	if !IsActive(party, role) {
+	if !IsActiveInRole(party, role) {
 		return nil, nil
 	}
 	return r, nil
 }
 
-// IsActive reports whether p is active in the given role, which must be provider or attestor.
-func IsActive(p grant.Party, role registry.Role) bool {
+// IsActiveInRole reports whether p is active in the given role, which must be provider or attestor.
+func IsActiveInRole(p grant.Party, role registry.Role) bool {
 	switch role {
 	case registry.RoleProvider:
 		return p.ActiveProvider()

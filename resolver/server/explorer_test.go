@@ -181,7 +181,7 @@ func TestExplorerRefreshesCachedRecordIfHistoryIsNewer(t *testing.T) {
 	}{
 		"an update":            {(*rogue.Registry).UpdateAlice, []string{"Operation 1:", "2 operations"}},
 		"a deactivation":       {(*rogue.Registry).DeactivateAlice, []string{"deactivated", "!https://vault.example/"}},
-		"a withdrawal":         {func(r *rogue.Registry) { r.SetAcceptance(false) }, []string{"!https://vault.example/"}},
+		"a withdrawal":         {func(r *rogue.Registry) { r.SetStrandAccepted(false) }, []string{"!https://vault.example/"}},
 		"a provider's new URL": {func(r *rogue.Registry) { r.SetVaultEndpoint("https://new.example/") }, []string{"https://new.example/"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -181,7 +181,7 @@ func (s *store) checkWritable() error {
 		return err
 	}
 	if err := s.background.recent(); err != nil {
-		return errors.New("the cache cannot be written: " + errtext.PublicCauseOrLogHint(err))
+		return errors.New("the cache cannot be written: " + errtext.PublicCauseOrFallback(err))
 	}
 	return nil
 }

@@ -66,8 +66,8 @@ func (l *FetchLogger) EvidenceCount() int {
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 
-// Observe records the result of one fetch. Use it as resolver.Options.OnFetch.
-func (l *FetchLogger) Observe(country registry.Country, e *resolver.Error) {
+// ObserveFetch records the result of one fetch. Use it as resolver.Options.OnFetch.
+func (l *FetchLogger) ObserveFetch(country registry.Country, e *resolver.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

@@ -30,12 +30,12 @@ func TestRecoveryIsLoggedAfterEachOutage(t *testing.T) {
 			{"a long outage", time.Minute, 1, 1},
 		} {
 			out.Reset()
-			log.Observe("xz", failure)
+			log.ObserveFetch("xz", failure)
 			time.Sleep(step.lasts)
-			log.Observe("xa", nil)
-			log.Observe("xz", failure)
-			log.Observe("xz", nil)
-			log.Observe("xz", nil)
+			log.ObserveFetch("xa", nil)
+			log.ObserveFetch("xz", failure)
+			log.ObserveFetch("xz", nil)
+			log.ObserveFetch("xz", nil)
 
 			got := out.String()
 			if strings.Count(got, "level=WARN") != step.failures || strings.Count(got, "have recovered") != step.recoveries {

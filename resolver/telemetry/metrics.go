@@ -42,8 +42,8 @@ func NewTransportMetrics(source TransportStatsFunc) *TransportMetrics {
 	return m
 }
 
-// Add includes another resolver of the same server in the metrics.
-func (m *TransportMetrics) Add(source TransportStatsFunc) {
+// AddSource includes another resolver of the same server in the metrics.
+func (m *TransportMetrics) AddSource(source TransportStatsFunc) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.sources = append(m.sources, source)

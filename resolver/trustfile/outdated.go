@@ -20,9 +20,9 @@ type unknownLog struct {
 	seen    time.Time
 }
 
-// Observe detects that the trust file lacks a registry's current log. Use it as resolver.Options.OnFetch. Checking the results of
+// ObserveFetch detects that the trust file lacks a registry's current log. Use it as resolver.Options.OnFetch. Checking the results of
 // lookups is not enough: callers may get cached responses, and so never notice that the file is outdated.
-func (f *File) Observe(country registry.Country, failure *resolver.Error) {
+func (f *File) ObserveFetch(country registry.Country, failure *resolver.Error) {
 	switch {
 	case failure == nil || failure.Kind == resolver.Absent:
 		f.unknown.Delete(country)
@@ -31,7 +31,7 @@ func (f *File) Observe(country registry.Country, failure *resolver.Error) {
 	}
 }
 
-// Warnings returns warnings for the operator if the file has become unusable, or if Observe has found that it lacks a log.
+// Warnings returns warnings for the operator if the file has become unusable, or if ObserveFetch has found that it lacks a log.
 func (f *File) Warnings() []string {
 	warnings := f.watched.Warnings("trust")
 	for country, value := range f.unknown.Range {

@@ -72,7 +72,7 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 		}
 	}()
 
-	testkit.RetryUntilOKWithin(b, time.Hour, testkit.ErrorUnless("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
+	testkit.RetryUntilOKWithin(b, time.Hour, testkit.ConditionAsErrorFunc("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
 	return p, times
 }
 

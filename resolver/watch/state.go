@@ -18,8 +18,8 @@ import (
 //	unnamed/HASH.db  for an unnamed list, such as a pipe; HASH covers its identifiers
 //	shared-HASH.db   the newest results of all versions of an unnamed list: see recorddiff.SharedResultsFile
 
-// StateConfig determines the state file, in which a Watch stores the last results.
-type StateConfig struct {
+// StateFileConfig determines the state file, in which a Watch stores the last results.
+type StateFileConfig struct {
 	File   string // if empty, a default path is derived from the other fields
 	Wallet string // the wallet directory, or ""
 
@@ -34,7 +34,7 @@ type StateConfig struct {
 const keepUnnamed = 35 * 24 * time.Hour
 
 // openStore opens state.File, or the default state file.
-func (w *Watch) openStore(state StateConfig) (err error) {
+func (w *Watch) openStore(state StateFileConfig) (err error) {
 	path := state.File
 	if path == "" && state.Wallet == "" {
 		return errors.New("there is no wallet directory in which to save the last lookup results")
@@ -64,7 +64,7 @@ func (w *Watch) openStore(state StateConfig) (err error) {
 
 // defaultState returns the paths of the state files to use without --state. The shared file's path is empty unless the list is
 // unnamed.
-func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.SharedResultsFile) {
+func (w *Watch) defaultState(state StateFileConfig) (own string, shared recorddiff.SharedResultsFile) {
 	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
 	fmt.Fprintln(hash, state.Unverified)
@@ -87,7 +87,7 @@ func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.S
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
 // change. Even so, a manual check of one identifier and a nightly job that reads a pipe get different files, so the check cannot
 // hide a change from the job.
-func sharedName(state StateConfig) string {
+func sharedName(state StateFileConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart
 		fmt.Fprintln(hash, "unverified", state.Registry)

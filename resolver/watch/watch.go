@@ -33,7 +33,7 @@ type Env struct {
 	// Feed is nil if results are not verified.
 	Feed *resolver.Resolver
 
-	// Reread reads the list again. It is called when a file in StateConfig.Lists has changed, but only if all the lists are
+	// Reread reads the list again. It is called when a file in StateFileConfig.Lists has changed, but only if all the lists are
 	// regular files.
 	Reread func() (List, error)
 
@@ -58,7 +58,7 @@ type Watch struct {
 }
 
 // Open returns a Watch for list, and opens its state file.
-func Open(env Env, list List, state StateConfig) (*Watch, error) {
+func Open(env Env, list List, state StateFileConfig) (*Watch, error) {
 	w := &Watch{env: env, jobs: map[priority]*job{}, finished: make(chan *job, len(priorities))}
 	w.rounds = rounds{first: map[string]int{}, warned: map[outage]bool{}}
 	w.list.files = lastingFiles(state.Lists)

@@ -30,7 +30,7 @@ func Main(m *testing.M) {
 }
 
 func run(m *testing.M) (code int, err error) {
-	if err := os.Chdir(Root()); err != nil {
+	if err := os.Chdir(RepoRoot()); err != nil {
 		return 0, err
 	}
 	sharedDir, err = os.MkdirTemp("", "dcann-e2e-*")

@@ -39,15 +39,15 @@ var ProcedurePages = []string{
 	"docs/guides/keys.md", "docs/guides/restoring.md",
 }
 
-// ShellBlock matches an sh block in Markdown. It captures the commands and, if a text block follows, their sample output.
-var ShellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?")
+// ShellBlockPattern matches an sh block in Markdown. It captures the commands and, if a text block follows, their sample output.
+var ShellBlockPattern = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?")
 
 // DocPagePaths returns the paths of the README and of all pages under docs.
 func DocPagePaths(t *testing.T) []string {
 	t.Helper()
 	pages := []string{"README.md"}
 	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
-		found, err := fs.Glob(os.DirFS(Root()), pattern)
+		found, err := fs.Glob(os.DirFS(RepoRoot()), pattern)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,7 +86,7 @@ func commandsByTitle(t *testing.T, page string) map[string][]string {
 	found := map[string][]string{}
 	for _, section := range heading.Split(ReadFile(t, page), -1) {
 		title, body, _ := strings.Cut(section, "\n")
-		for _, block := range ShellBlock.FindAllStringSubmatch(body, -1) {
+		for _, block := range ShellBlockPattern.FindAllStringSubmatch(body, -1) {
 			found[title] = append(found[title], shellCommand.FindAllString(block[1], -1)...)
 		}
 	}

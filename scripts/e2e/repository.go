@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// Root returns the repository's root: the nearest directory at or above the working directory that has a go.mod. It panics
+// RepoRoot returns the repository's root: the nearest directory at or above the working directory that has a go.mod. It panics
 // outside a checkout, where no suite can run.
-func Root() string {
+func RepoRoot() string {
 	dir, err := os.Getwd()
 	if err != nil {
 		panic(err)
@@ -29,7 +29,7 @@ func Root() string {
 // ReadFile returns the content of a file, whose path is relative to the repository's root.
 func ReadFile(t *testing.T, path string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(Root(), filepath.FromSlash(path)))
+	text, err := os.ReadFile(filepath.Join(RepoRoot(), filepath.FromSlash(path)))
 	if err != nil {
 		t.Fatal(err)
 	}

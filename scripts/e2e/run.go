@@ -82,7 +82,7 @@ func StartNode(t *testing.T) (url, data string) {
 func AwaitLog(t *testing.T, p *proc.Process, pattern string) (found []string) {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
-	if err := p.AwaitCondition(t.Context(), testkit.ErrorUnless(pattern, func() bool {
+	if err := p.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc(pattern, func() bool {
 		found = want.FindStringSubmatch(p.Log())
 		return found != nil
 	})); err != nil {

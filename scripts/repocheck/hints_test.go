@@ -32,14 +32,14 @@ var (
 func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.Node)) {
 	t.Helper()
 	for _, dir := range dirs {
-		err := filepath.WalkDir(filepath.Join(e2e.Root(), dir), func(path string, _ fs.DirEntry, err error) error {
+		err := filepath.WalkDir(filepath.Join(e2e.RepoRoot(), dir), func(path string, _ fs.DirEntry, err error) error {
 			if filepath.Base(path) == "node_modules" {
 				return fs.SkipDir
 			}
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
-			file, err := filepath.Rel(e2e.Root(), path)
+			file, err := filepath.Rel(e2e.RepoRoot(), path)
 			if err != nil {
 				return err
 			}

@@ -42,7 +42,7 @@ type pkg struct {
 // No package may have a vague name such as "util", and the packages that third parties import must not pull in heavy modules.
 func TestPackageNamingAndDependencyRules(t *testing.T) {
 	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
+	packages := readImportGraph(t, e2e.RepoRoot())
 	if len(packages) < 10 {
 		t.Fatalf("found %d packages, want at least 10", len(packages))
 	}
@@ -92,7 +92,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 		return below(name, kit) || strings.HasSuffix(name, "/gatetest") || strings.HasSuffix(name, "/storagetest")
 	}
 
-	for name, p := range readPackages(t, e2e.Root(), func(string) bool { return true }) {
+	for name, p := range readPackages(t, e2e.RepoRoot(), func(string) bool { return true }) {
 		for _, imported := range p.imports {
 			if isHarness(imported) && !isHarness(name) {
 				t.Errorf("%s or its tests import %s: move what they share to %s", name, imported, kit)
@@ -100,7 +100,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 		}
 	}
 
-	for name, p := range readImportGraph(t, e2e.Root()) {
+	for name, p := range readImportGraph(t, e2e.RepoRoot()) {
 		for _, imported := range p.imports {
 			if isKit(imported) && !isKit(name) && !isHarness(name) {
 				t.Errorf("%s imports %s: only tests and scripts/ may use the test kit", name, imported)

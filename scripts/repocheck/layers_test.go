@@ -57,7 +57,7 @@ func longestMatch[V any](paths map[string]V, name string) (longest string) {
 
 func TestImportsFollowLayers(t *testing.T) {
 	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
+	packages := readImportGraph(t, e2e.RepoRoot())
 	picture := readLayers(t)
 
 	unused := maps.Clone(picture)
@@ -94,13 +94,13 @@ func TestImportsFollowLayers(t *testing.T) {
 // Only packages under cmd may import the flag libraries, so that each subsystem can be tested without a command line.
 func TestOnlyCommandsParseFlags(t *testing.T) {
 	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
+	packages := readImportGraph(t, e2e.RepoRoot())
 	parsesFlags := func(name string) bool { return below(name, "github.com/spf13") }
 	if packages.chainTo("cmd/dcann", parsesFlags, map[string]bool{}) == nil {
 		t.Fatal("the program imports neither cobra nor pflag, so this test would find nothing")
 	}
 
-	for name, p := range readPackages(t, e2e.Root(), func(string) bool { return true }) {
+	for name, p := range readPackages(t, e2e.RepoRoot(), func(string) bool { return true }) {
 		if i := slices.IndexFunc(p.imports, parsesFlags); i >= 0 && !below(name, "cmd") {
 			t.Errorf("%s or its tests import %s: only cmd may, so pass the value in an Env", name, p.imports[i])
 		}
@@ -110,7 +110,7 @@ func TestOnlyCommandsParseFlags(t *testing.T) {
 // The resolver must not import the node packages, even indirectly, because they bring in the database and Raft.
 func TestResolverDoesNotImportNodePackages(t *testing.T) {
 	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
+	packages := readImportGraph(t, e2e.RepoRoot())
 	if packages["resolver/server"] == nil {
 		t.Fatal("there is no package resolver/server")
 	}
@@ -129,7 +129,7 @@ var optional = []string{"apps", "cmd/dcann/internal/apps", "cmd/example-shop", "
 // The core must not import an application, even indirectly, so that a maintainer can read and change the registry on its own.
 func TestCoreImportsNoApplication(t *testing.T) {
 	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
+	packages := readImportGraph(t, e2e.RepoRoot())
 	isApplication := func(name string) bool {
 		return slices.ContainsFunc(optional, func(dir string) bool { return below(name, dir) })
 	}
@@ -153,7 +153,7 @@ func TestGateImportsFollowDocumentedLayers(t *testing.T) {
 	table, _, _ = strings.Cut(table, "\n\n")
 	position := func(name string) int { return strings.Index(table, "`"+strings.TrimPrefix(name, dir)+"`") }
 
-	for name, p := range readImportGraph(t, e2e.Root()) {
+	for name, p := range readImportGraph(t, e2e.RepoRoot()) {
 		if !strings.HasPrefix(name, dir) {
 			continue
 		}

@@ -23,7 +23,7 @@ var (
 func TestMarkdownLinksResolve(t *testing.T) {
 	t.Parallel()
 	documents := map[string]document{} // by path
-	err := filepath.WalkDir(e2e.Root(), func(file string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(e2e.RepoRoot(), func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || entry.Name() == ".git") {
 			return filepath.SkipDir
 		}

@@ -24,7 +24,7 @@ var pageMention = regexp.MustCompile(`(?:"([^"\\\n]+)\\?" in )?(?:\sdocs/|docs/|
 // TestMentionedPagesExist checks that every manual page and section named in a message, help text, package or comment exists.
 func TestMentionedPagesExist(t *testing.T) {
 	t.Parallel()
-	root := os.DirFS(e2e.Root())
+	root := os.DirFS(e2e.RepoRoot())
 	mentions := 0
 
 	for _, file := range shippedFiles(t, root) {

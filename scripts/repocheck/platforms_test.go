@@ -35,7 +35,7 @@ func TestGuidesAvoidShellSyntaxThatBreaksInZsh(t *testing.T) {
 			continue
 		}
 
-		for _, block := range e2e.ShellBlock.FindAllStringSubmatch(text, -1) {
+		for _, block := range e2e.ShellBlockPattern.FindAllStringSubmatch(text, -1) {
 			for line := range strings.Lines(literalText.ReplaceAllString(block[1], "…")) {
 				for advice, trap := range zshTraps {
 					if trap.MatchString(line) {
@@ -58,7 +58,7 @@ func TestSharedFilesAreAccessedThroughHostFS(t *testing.T) {
 	}
 
 	for _, dir := range packages {
-		files, err := fs.Glob(os.DirFS(e2e.Root()), dir+"/*.go")
+		files, err := fs.Glob(os.DirFS(e2e.RepoRoot()), dir+"/*.go")
 		if len(files) == 0 {
 			t.Errorf("%s has no Go files: %v", dir, err)
 		}

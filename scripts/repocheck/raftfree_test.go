@@ -10,7 +10,7 @@ import (
 // Servers other than a node must get their lock, listener and logger without importing Raft or Echo.
 func TestOnlyNodesImportRaft(t *testing.T) {
 	t.Parallel()
-	packages := readImportGraph(t, e2e.Root())
+	packages := readImportGraph(t, e2e.RepoRoot())
 	for _, root := range []string{
 		"internal/httpservice",
 		"cmd/dcann/internal/commands/cosignercmd",

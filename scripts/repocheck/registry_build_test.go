@@ -12,7 +12,7 @@ import (
 // A country that runs only the registry should not have to audit the applications, or their modules.
 func TestRegistryOnlyBuildContainsNoApplicationPackages(t *testing.T) {
 	t.Parallel()
-	readImportGraph(t, e2e.Root()) // makes the test cache track the files that "go list" reads
+	readImportGraph(t, e2e.RepoRoot()) // makes the test cache track the files that "go list" reads
 	whole := packagesOfProgram(t, "")
 	alone := packagesOfProgram(t, "registry")
 
@@ -29,5 +29,5 @@ func TestRegistryOnlyBuildContainsNoApplicationPackages(t *testing.T) {
 
 // packagesOfProgram returns the import paths of all packages in the Linux build of dcann with these tags, one per line.
 func packagesOfProgram(t *testing.T, tags string) string {
-	return proc.Output(t, e2e.Command(e2e.Root(), []string{"GOOS=linux"}, "go", "list", "-deps", "-tags", tags, "./cmd/dcann"))
+	return proc.Output(t, e2e.Command(e2e.RepoRoot(), []string{"GOOS=linux"}, "go", "list", "-deps", "-tags", tags, "./cmd/dcann"))
 }

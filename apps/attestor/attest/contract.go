@@ -23,8 +23,8 @@ const (
 // AccountLinked is the error reason for an account that is already linked to another passport.
 const AccountLinked grant.Reason = "account-linked"
 
-// DomainOrigin returns the scheme and host of an accredited domain.
-func DomainOrigin(domain string) string {
+// BaseURLForDomain returns the scheme and host of an accredited domain.
+func BaseURLForDomain(domain string) string {
 	if strings.HasPrefix(domain, "localhost:") {
 		return "http://" + domain
 	}

@@ -40,7 +40,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 		return nil, none
 	}
 
-	a := &Client{origin: DomainOrigin(domain), transport: transport}
+	a := &Client{origin: BaseURLForDomain(domain), transport: transport}
 	var m Metadata
 	answer, err := a.call(ctx, PathMetadata, nil, &m)
 	if err != nil {

@@ -21,8 +21,8 @@ const (
 // Answer maps each question's name to the index of the range that a member chose.
 type Answer map[string]int
 
-// StrandID returns the ID of the strand in which wallets store the answer to these questions.
-func (q *Questions) StrandID(coalition registry.ID) string {
+// AnswerStrandID returns the ID of the strand in which wallets store the answer to these questions.
+func (q *Questions) AnswerStrandID(coalition registry.ID) string {
 	return q.ID + "-" + string(coalition[len(coalition)-6:])
 }
 
@@ -66,7 +66,7 @@ func (q *Questions) CellIndex(a Answer) (cell int) {
 	return cell
 }
 
-// IsStrandID reports whether StrandID could have returned id for this coalition, with any questions.
-func IsStrandID(id string, coalition registry.ID) bool {
-	return strings.HasSuffix(id, new(Questions).StrandID(coalition))
+// IsAnswerStrandID reports whether AnswerStrandID could have returned id for this coalition, with any questions.
+func IsAnswerStrandID(id string, coalition registry.ID) bool {
+	return strings.HasSuffix(id, new(Questions).AnswerStrandID(coalition))
 }

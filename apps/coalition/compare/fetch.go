@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Coalition is a wallet's client for a company that runs a peer comparison. It holds the verified offer and questions.
-type Coalition struct {
+// CoalitionClient is a wallet's client for a company that runs a peer comparison. It holds the verified offer and questions.
+type CoalitionClient struct {
 	ID        registry.ID
 	Party     grant.Party
 	Offer     *grant.Offer
@@ -24,14 +24,14 @@ type Coalition struct {
 // FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the digest in
 // the offer. The company argument is the coalition's verified record. The coalition can point its domain at any address, so the
 // transport must block requests to internal hosts. The error's kind is NotFound if the company is not a coalition.
-func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*Coalition, error) {
+func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*CoalitionClient, error) {
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
 
-	c := &Coalition{ID: id, Party: company, transport: transport}
+	c := &CoalitionClient{ID: id, Party: company, transport: transport}
 	domain := company.Record.Domain
-	file, err := offers.Fetch(ctx, transport, domain)
+	file, err := offers.FetchOffersFile(ctx, transport, domain)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registr
 }
 
 // FetchTable downloads and verifies the coalition's table. The error's kind is NotFound if no table has been published yet.
-func (c *Coalition) FetchTable(ctx context.Context) (*Table, error) {
+func (c *CoalitionClient) FetchTable(ctx context.Context) (*Table, error) {
 	text, err := c.get(ctx, PathTables, MaxTableSize)
 	if err != nil {
 		return nil, err
@@ -78,14 +78,14 @@ func (c *Coalition) FetchTable(ctx context.Context) (*Table, error) {
 	return c.Questions.VerifyTable(string(text), c.ID, c.Party.Record)
 }
 
-func (c *Coalition) get(ctx context.Context, path string, most int) ([]byte, error) {
+func (c *CoalitionClient) get(ctx context.Context, path string, most int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, offers.FetchTimeout)
 	defer cancel()
 	return offers.DownloadFile(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
 }
 
 // IsGrantEligible reports whether g accepts the coalition's current offer and has no expired identity links.
-func (c *Coalition) IsGrantEligible(g *grant.Grant, now time.Time) bool {
+func (c *CoalitionClient) IsGrantEligible(g *grant.Grant, now time.Time) bool {
 	return c.Offer.AcceptedBy(&g.Content) == nil && g.Grantee.Epoch == c.Party.Epoch &&
 		!slices.ContainsFunc(g.Shown(), func(a *grant.Attestation) bool { return a.Exp <= now.Unix() })
 }

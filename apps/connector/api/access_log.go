@@ -39,11 +39,11 @@ type refusalKind struct {
 // or error messages, because they can contain secrets and file names.
 type accessLog struct {
 	log      *slog.Logger
-	refusals *limit.Buckets[refusalKind]
+	refusals *limit.TokenBuckets[refusalKind]
 }
 
 func newAccessLog(log *slog.Logger) *accessLog {
-	return &accessLog{log: log, refusals: limit.NewBuckets[refusalKind](refusalRate, refusalBurst)}
+	return &accessLog{log: log, refusals: limit.NewTokenBuckets[refusalKind](refusalRate, refusalBurst)}
 }
 
 // record logs a finished call. reason is empty if the call succeeded.

@@ -74,7 +74,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	s.get(bob.apiPath).expect(200, `"state":"revoked","reason":"given-up"`)
 	s.send("shop", "DELETE "+bob.apiPath, "").expect(204)
 	s.get(bob.apiPath).expect(404, permanentError("no-customer"))
-	s.contract.CheckAllResponsesTested()
+	s.contract.FailOnUntestedResponses()
 }
 
 // accreditForPhones allows the company to ask for telephone numbers.

@@ -34,7 +34,7 @@ var (
 func BenchmarkFile(b *testing.B) {
 	s := newFixture(b)
 	h := s.newHolder(s.vault, nil)
-	kiB := testkit.BenchSize(*fileKiB, 64)
+	kiB := testkit.BenchmarkProblemSize(*fileKiB, 64)
 	s.put(h, "big", strings.Repeat("x", kiB<<10))
 	access := rogue.Must(s.store.VaultAccess(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
@@ -75,7 +75,7 @@ func BenchmarkExport(b *testing.B) {
 	byVault := map[*gatetest.Vault][]*holder{}
 	for range *nVaults {
 		v := s.Vault(unlimited)
-		for range testkit.BenchSize(*nCustomers, 4) / *nVaults {
+		for range testkit.BenchmarkProblemSize(*nCustomers, 4) / *nVaults {
 			h := s.newHolder(v, withShapes)
 			session := h.SessionAt(v)
 			for month := 1; month <= 12; month++ {
@@ -103,7 +103,7 @@ func BenchmarkExport(b *testing.B) {
 			r := rogue.Must(export.Run(s.Context(), s.exportTo("all.ndjson")))
 			exported += time.Since(began)
 			const recordsPerCustomer = 12 * 3
-			customersPerVault := testkit.BenchSize(*nCustomers, 4) / *nVaults
+			customersPerVault := testkit.BenchmarkProblemSize(*nCustomers, 4) / *nVaults
 			if want := customersPerVault * *nVaults * recordsPerCustomer; !r.Finished || r.Records != want {
 				b.Fatalf("got the report %.500s, want a finished export of %d records", fmt.Sprintf("%+v", r), want)
 			}

@@ -130,7 +130,7 @@ type holder struct {
 
 // newHolder creates a holder who has granted read and append access. If edit is not nil, it modifies the grant before signing.
 func (s *fixture) newHolder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
-	h := &holder{Passport: s.Passport(), vault: v}
+	h := &holder{Passport: s.NewPassport(), vault: v}
 	h.path = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	h.apiPath = "/v1/customers/" + string(h.ID)
 	c := s.DraftGrant(v, s.shop, h.path)
@@ -146,7 +146,7 @@ func withShapes(_ *holder, c *grant.Content) { c.Shapes = []string{"purchase"} }
 
 // admit signs the holder in at an application, and returns the permission's ID.
 func (s *fixture) admit(h *holder, application string, scopes ...string) (permission string) {
-	return rogue.Must(s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{
+	return rogue.Must(s.store.AddCustomer(s.Context(), customers.AddCustomerParams{
 		Application: application,
 		Passport:    h.ID,
 		Key:         h.Grant.Key.Public().Multikey(),

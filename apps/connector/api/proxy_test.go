@@ -146,7 +146,7 @@ func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 // expectRevokedAtGate advances the clock by a minute, runs the due jobs, and checks that the gate then rejects the grant.
 func (p *proxyFixture) expectRevokedAtGate() {
 	p.clockOffset.Add(int64(time.Minute))
-	jobs := p.store.Jobs()
+	jobs := p.store.JobQueue()
 	for _, j := range rogue.Must(jobs.DueJobsInLane(p.Context(), string(p.vault.ID), 100)) {
 		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.MarkDone(p.Context(), j)))
 	}

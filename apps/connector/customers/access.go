@@ -202,7 +202,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	for ref, g := range released { // try here first: the GiveUpGrant job lacks the passport ID, so it cannot follow a successor
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
-			_ = s.Jobs().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
+			_ = s.JobQueue().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
 		}
 	}
 	return nil

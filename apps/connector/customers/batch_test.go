@@ -69,7 +69,7 @@ func newSubscribers(t *testing.T, rows storage.Rows) (*customers.Store, *time.Ti
 	page := customers.FeedPage{Next: "a"}
 	for n := 1; n <= subscribers; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: now.Unix() + 1e7}}
-		rogue.Must(s.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
+		rogue.Must(s.AddCustomer(t.Context(), customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
 		page.Changed = append(page.Changed, g.Name)
 	}
 	return s, now, page
@@ -90,9 +90,9 @@ func TestBulkWorkUsesShortWriteTransactions(t *testing.T) {
 		rows.longest = 0
 	}
 
-	check("a page of news", s.Feeds().ApplyFeedPage(ctx, did(0), page), 2*subscribers)
+	check("a page of news", s.FeedStore().ApplyFeedPage(ctx, did(0), page), 2*subscribers)
 	reset := customers.Job{Kind: customers.ResetVault, Provider: did(0)}
-	check("a page of the check after a restore", s.Jobs().Do(ctx, reset), 2*subscribers+100)
+	check("a page of the check after a restore", s.JobQueue().Do(ctx, reset), 2*subscribers+100)
 
 	*now = now.Add(2 * customers.DefaultEventRetention)
 	check("the removal of old events", s.PruneEvents(ctx), 0)
@@ -112,18 +112,18 @@ func TestInterruptedFeedUpdateDuplicatesNoEvent(t *testing.T) {
 		}
 		return nil
 	}
-	if err := s.Feeds().ApplyFeedPage(ctx, did(0), page); err != crash {
+	if err := s.FeedStore().ApplyFeedPage(ctx, did(0), page); err != crash {
 		t.Fatalf("got %v, want the crash", err)
 	}
-	if v, _, _ := s.Feeds().Vault(ctx, did(0)); v.Cursor != "" {
+	if v, _, _ := s.FeedStore().Vault(ctx, did(0)); v.Cursor != "" {
 		t.Errorf("the cursor has moved to %q before the page was stored", v.Cursor)
 	}
 
-	rogue.Must(0, s.Feeds().ApplyFeedPage(ctx, did(0), page))
+	rogue.Must(0, s.FeedStore().ApplyFeedPage(ctx, did(0), page))
 	if got := len(rogue.Must(s.Events(ctx, "shop", "", 1000))) - subscribers; got != subscribers {
 		t.Errorf("got %d events of changes, want %d", got, subscribers)
 	}
-	if v, _, _ := s.Feeds().Vault(ctx, did(0)); v != (customers.VaultState{Cursor: "a"}) {
+	if v, _, _ := s.FeedStore().Vault(ctx, did(0)); v != (customers.VaultState{Cursor: "a"}) {
 		t.Errorf("the vault's row is %+v, want only the next cursor", v)
 	}
 }

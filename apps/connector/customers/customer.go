@@ -36,8 +36,8 @@ const (
 	BindState AuthCodeBinding = "state" // protects against a forged redirect, but not against a stolen code
 )
 
-// HasSecret reports whether text is one of the application's secrets. It compares in constant time.
-func (a Application) HasSecret(text string) bool {
+// MatchesSecret reports whether text is one of the application's secrets. It compares in constant time.
+func (a Application) MatchesSecret(text string) bool {
 	first := sha256.Sum256([]byte(a.Secret))
 	second := sha256.Sum256([]byte(a.SecondSecret))
 	sent := sha256.Sum256([]byte(text))

@@ -10,16 +10,16 @@ import (
 
 // This file inspects a restored store while no connector is running on it. It writes nothing.
 
-// ServersToContact lists the servers that a connector would call if it were started on a store.
-type ServersToContact struct {
+// OutboundTargets lists the servers that a connector would call if it were started on a store.
+type OutboundTargets struct {
 	Webhooks map[string]int // for each application that had a webhook, the number of pending events
 	Vaults   []registry.ID  // the providers whose grant feeds it would read
 	GiveUps  int            // number of given-up grants that it would end at those vaults
 }
 
-// ListServersToContact returns the servers that a connector would call if it were started on the given store.
-func ListServersToContact(ctx context.Context, rows storage.Rows) (ServersToContact, error) {
-	c := ServersToContact{Webhooks: map[string]int{}}
+// ListOutboundTargets returns the servers that a connector would call if it were started on the given store.
+func ListOutboundTargets(ctx context.Context, rows storage.Rows) (OutboundTargets, error) {
+	c := OutboundTargets{Webhooks: map[string]int{}}
 	err := inspect(ctx, rows, func(t *tx) {
 		for application, hasWebhook := range t.webhooks() {
 			if hasWebhook {
@@ -72,7 +72,7 @@ func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 	return rows.Snapshot(ctx, func(r storage.Reader) error {
 		t := &tx{Reader: r, Codec: jsonCodec{}}
 		if t.Get(keyFormat, &t.own) && t.own.Format > format {
-			return storage.FormatTooNewError(t.own.Format, format)
+			return storage.NewUnsupportedFormatError(t.own.Format, format)
 		}
 
 		fn(t)

@@ -116,13 +116,13 @@ func (t *tx) finish(j Job) bool {
 	return true
 }
 
-// Jobs is the job queue. It also implements the job steps that need the store.
-type Jobs struct{ store *Store }
+// JobQueue is the job queue. It also implements the job steps that need the store.
+type JobQueue struct{ store *Store }
 
-func (s *Store) Jobs() Jobs { return Jobs{s} }
+func (s *Store) JobQueue() JobQueue { return JobQueue{s} }
 
 // LanesWithDueJobs returns the lanes that have at least one due job.
-func (q Jobs) LanesWithDueJobs(ctx context.Context) (lanes []string, _ error) {
+func (q JobQueue) LanesWithDueJobs(ctx context.Context) (lanes []string, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		lanes = slices.DeleteFunc(t.keySegments(jobs), func(lane string) bool { return len(t.dueJobs(lane, 1)) == 0 })
 	})
@@ -130,7 +130,7 @@ func (q Jobs) LanesWithDueJobs(ctx context.Context) (lanes []string, _ error) {
 }
 
 // DueJobsInLane returns at most limit jobs of a lane that are due, oldest first.
-func (q Jobs) DueJobsInLane(ctx context.Context, lane string, limit int) (due []Job, _ error) {
+func (q JobQueue) DueJobsInLane(ctx context.Context, lane string, limit int) (due []Job, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { due = t.dueJobs(lane, limit) })
 	return due, err
 }
@@ -151,18 +151,18 @@ func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 }
 
 // IsQueued reports whether a job is still in the queue.
-func (q Jobs) IsQueued(ctx context.Context, j Job) (waits bool, _ error) {
+func (q JobQueue) IsQueued(ctx context.Context, j Job) (waits bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { waits = t.has(j.Key()) })
 	return waits, err
 }
 
 // MarkDone removes a finished job from the queue, unless it was rescheduled meanwhile.
-func (q Jobs) MarkDone(ctx context.Context, j Job) error {
+func (q JobQueue) MarkDone(ctx context.Context, j Job) error {
 	return q.store.db.update(ctx, func(t *tx) { t.finish(j) })
 }
 
 // Retry counts a failed attempt, and reschedules the job after the given delay.
-func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
+func (q JobQueue) Retry(ctx context.Context, j Job, after time.Duration) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		if t.finish(j) {
 			j.FirstDue = j.firstDue()
@@ -174,7 +174,7 @@ func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 }
 
 // Do runs a job of any kind except CheckPassport and InspectGrant. After an error, the caller should retry the job.
-func (q Jobs) Do(ctx context.Context, j Job) error {
+func (q JobQueue) Do(ctx context.Context, j Job) error {
 	switch j.Kind {
 	case CheckGrant:
 		return q.checkGrant(ctx, j)
@@ -190,7 +190,7 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 	return errors.New("this release does not know this kind of job: a newer release of the connector may have queued it")
 }
 
-func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
+func (q JobQueue) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		var passport registry.ID
 		if !t.Get(subjects+j.Subject, &passport) {
@@ -209,7 +209,7 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 }
 
 // permissionUsing returns a live permission that uses this grant, or nil. It prefers a suspended permission.
-func (q Jobs) permissionUsing(ctx context.Context, ref GrantRef) (held *Permission, _ error) {
+func (q JobQueue) permissionUsing(ctx context.Context, ref GrantRef) (held *Permission, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		var passport registry.ID
 		if !t.Get(ref.key(), &passport) {
@@ -224,7 +224,7 @@ func (q Jobs) permissionUsing(ctx context.Context, ref GrantRef) (held *Permissi
 	return held, err
 }
 
-func (q Jobs) checkGrant(ctx context.Context, j Job) error {
+func (q JobQueue) checkGrant(ctx context.Context, j Job) error {
 	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
 		return err
@@ -261,7 +261,7 @@ const (
 // endGrant handles a report from another vault that the holder revoked the grant's successor. The reporting vault must not be
 // able to end a working grant, so endGrant first queries the grant's own vault. If that query fails, and it is unclear whether
 // the vault is gone for good, endGrant returns the error so that the job is retried.
-func (q Jobs) endGrant(ctx context.Context, j Job) error {
+func (q JobQueue) endGrant(ctx context.Context, j Job) error {
 	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
 		return err
@@ -289,7 +289,7 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 	})
 }
 
-func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
+func (q JobQueue) giveUp(ctx context.Context, ref GrantRef) error {
 	if held, err := q.IsGrantInUse(ctx, ref); held || err != nil { // the holder has since approved the grant again
 		return err
 	}
@@ -304,7 +304,7 @@ func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
 }
 
 // IsGrantInUse reports whether an active or suspended permission uses this grant.
-func (q Jobs) IsGrantInUse(ctx context.Context, ref GrantRef) (held bool, _ error) {
+func (q JobQueue) IsGrantInUse(ctx context.Context, ref GrantRef) (held bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
 	return held, err
 }
@@ -314,7 +314,7 @@ const fanOutPage = 100
 // scanPage runs one step of a scan of all customers or grants. It schedules the checks for one page, and then reschedules itself
 // for the next page. The next step queues behind those checks, so the queue stays short. The first step, the last step and every
 // hundredth step are logged.
-func (q Jobs) scanPage(ctx context.Context, j Job) error {
+func (q JobQueue) scanPage(ctx context.Context, j Job) error {
 	prefix := subjects
 	if j.Kind != CheckCountry {
 		prefix = GrantRef{Provider: j.Provider}.key()
@@ -369,7 +369,7 @@ func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 }
 
 // PassportOf returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
-func (q Jobs) PassportOf(ctx context.Context, j Job) (passport registry.ID, _ error) {
+func (q JobQueue) PassportOf(ctx context.Context, j Job) (passport registry.ID, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		if !t.Get(subjects+j.Subject, &passport) {
 			t.Fail(ErrNotFound)
@@ -388,7 +388,7 @@ type PassportStatus struct {
 // ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
 // The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after that time may use a
 // key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
-func (q Jobs) ApplyPassportStatus(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
+func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
 		before := len(c.SignIns)
@@ -413,7 +413,7 @@ func (q Jobs) ApplyPassportStatus(ctx context.Context, j Job, holder PassportSta
 
 // SaveSuccessorGrant stores a verified successor grant in each matching permission that was not revoked. It reports whether the grant
 // belongs to any permission.
-func (q Jobs) SaveSuccessorGrant(ctx context.Context, g *grant.Grant) (known bool, _ error) {
+func (q JobQueue) SaveSuccessorGrant(ctx context.Context, g *grant.Grant) (known bool, _ error) {
 	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.storeSuccessor(g) || known })
 	return known, err
 }

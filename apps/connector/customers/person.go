@@ -197,7 +197,7 @@ func (c *account) signIn(key jws.Multikey) {
 	c.SignIns = append(slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return s.Key == key }), SignIn{key, c.t.now})
 }
 
-func (c *account) admit(a NewCustomerRequest) (id string) {
+func (c *account) admit(a AddCustomerParams) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
 	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login is new consent

@@ -53,7 +53,7 @@ func (h *fixture) move(g *grant.Grant) *grant.Grant {
 
 // login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
 func (h *fixture) login(application, scope string, g *grant.Grant) (string, error) {
-	return h.AddCustomer(h.Context(), customers.NewCustomerRequest{
+	return h.AddCustomer(h.Context(), customers.AddCustomerParams{
 		Application: application,
 		Passport:    g.Iss,
 		Key:         "key",
@@ -65,10 +65,10 @@ func (h *fixture) login(application, scope string, g *grant.Grant) (string, erro
 
 // applyFeedPage applies n as the next page in the grant feed of g's vault.
 func (h *fixture) applyFeedPage(g *grant.Grant, n customers.FeedPage) {
-	v, _, _ := h.Feeds().Vault(h.Context(), g.Aud)
+	v, _, _ := h.FeedStore().Vault(h.Context(), g.Aud)
 	n.After = v.Cursor
 	n.Next = v.Cursor + "+"
-	rogue.Must(0, h.Feeds().ApplyFeedPage(h.Context(), g.Aud, n))
+	rogue.Must(0, h.FeedStore().ApplyFeedPage(h.Context(), g.Aud, n))
 }
 
 func (h *fixture) revoke(g *grant.Grant) {
@@ -104,7 +104,7 @@ func TestSuccessorGrantCanCoverFewerMonths(t *testing.T) {
 
 	g = h.move(g)
 	g.Since = "2026-06"
-	rogue.Must(h.Jobs().SaveSuccessorGrant(t.Context(), g))
+	rogue.Must(h.JobQueue().SaveSuccessorGrant(t.Context(), g))
 	h.revoke(g)
 	h.expectEvents("shop", "granted replaced revoked")
 }
@@ -139,7 +139,7 @@ func TestLoginDoesNotRestoreUnrequestedScopes(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
 	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
-	id := rogue.Must(h.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
+	id := rogue.Must(h.AddCustomer(t.Context(), customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
 	rogue.Must(h.login("shop", "news", g))
 	rogue.Must(0, h.EndPermission(t.Context(), "shop", g.Iss, id))
 

@@ -37,7 +37,7 @@ func newStore(t *testing.T) (*customers.Store, *time.Time) {
 	}))
 	for n := 1; n <= 3; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: now.Unix() + 1e7}}
-		rogue.Must(s.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
+		rogue.Must(s.AddCustomer(t.Context(), customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
 		*now = now.Add(time.Hour)
 	}
 	return s, now
@@ -105,13 +105,13 @@ func TestApplyFeedPage(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
-	rogue.Must(0, s.Feeds().ApplyFeedPage(t.Context(), did(9), page))
+	rogue.Must(0, s.FeedStore().ApplyFeedPage(t.Context(), did(9), page))
 	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
 		t.Fatalf("another vault has raised %v, want no event", got[3:])
 	}
 
-	rogue.Must(0, s.Feeds().ApplyFeedPage(t.Context(), did(0), page))
-	if err := s.Feeds().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
+	rogue.Must(0, s.FeedStore().ApplyFeedPage(t.Context(), did(0), page))
+	if err := s.FeedStore().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
 		t.Errorf("applying the page again: got %v, want ErrPageAlreadyApplied", err)
 	}
 
@@ -133,11 +133,11 @@ func TestWebhookIsQueuedIfApplicationIsConfiguredElsewhere(t *testing.T) {
 	older := open(customers.Application{ID: "shop"})
 	newer := open(customers.Application{ID: "club", WebhookURL: "https://club.example/"})
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
-	rogue.Must(newer.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "club", Passport: g.Iss, Grant: g}))
+	rogue.Must(newer.AddCustomer(t.Context(), customers.AddCustomerParams{Application: "club", Passport: g.Iss, Grant: g}))
 
 	// The connector that applies the revocation does not have the application "club" in its settings.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
-	rogue.Must(0, older.Feeds().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
+	rogue.Must(0, older.FeedStore().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
 	if got := rogue.Must(newer.Outbox("club").PendingEventsAfter(t.Context(), "")); len(got) != 2 {
 		t.Errorf("%d webhooks wait, want granted and revoked", len(got))
 	}
@@ -151,7 +151,7 @@ func TestDamagedEventDoesNotBlockOutboxListing(t *testing.T) {
 	s := rogue.Must(customers.Open(ctx, rows, nil, customers.Options{Applications: []customers.Application{shop}}))
 	for n := 1; n <= 3; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
-		rogue.Must(s.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g}))
+		rogue.Must(s.AddCustomer(ctx, customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: g}))
 	}
 
 	all := rogue.Must(s.Events(ctx, "shop", "", 9))

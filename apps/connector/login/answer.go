@@ -132,7 +132,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 		return nil, errUsed
 	}
 
-	admission := customers.NewCustomerRequest{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
+	admission := customers.AddCustomerParams{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
 	if signIn.Access != nil {
 		admission.Grant = signIn.Access.Grant()
 		admission.Subscribe = request.Allows(grant.Subscribe)

@@ -17,7 +17,7 @@ import (
 func TestInvalidWalletResponsesAreRejected(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
-	bob := s.Passport()
+	bob := s.NewPassport()
 	bobsGrant := s.storeAndGrant(bob, b.begin("openid email"))
 	removed := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]

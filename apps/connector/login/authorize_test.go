@@ -201,7 +201,7 @@ func TestScopesMergeIntoOneGrantRequest(t *testing.T) {
 func TestReturningCustomerSkipsWalletChooser(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
-	holder := s.Passport()
+	holder := s.NewPassport()
 	signIn := func() { s.callbackQuery(b.send(approvalURL(holder, b.begin("openid"), nil), nil)) }
 	signIn()
 	to := b.authorize().Header.Get("Location")
@@ -243,7 +243,7 @@ func TestUnnamedWalletGetsLocalisedLabel(t *testing.T) {
 func TestIDTokenHintRestrictsLoginToItsSubject(t *testing.T) {
 	s := newFixture(t)
 	hint := s.redeem(s.signIn()).json()["id_token"].(string)
-	other := s.Passport()
+	other := s.NewPassport()
 	answer := func(p gatetest.Passport) reply {
 		b := s.browser()
 		page := b.authorize("prompt", "login", "id_token_hint", hint,

@@ -109,8 +109,8 @@ func (k *keyring) read(ctx context.Context, period int64) (found key, _ error) {
 	return found, err
 }
 
-// IsLoginKeyRow reports whether the named store row holds login keys. A Provider generates new keys if there are no such rows.
-func IsLoginKeyRow(name string) bool { return strings.HasPrefix(name, rowKeys) }
+// RowHoldsLoginKeys reports whether the named store row holds login keys. A Provider generates new keys if there are no such rows.
+func RowHoldsLoginKeys(name string) bool { return strings.HasPrefix(name, rowKeys) }
 
 func parseKey(row string, value []byte) (key, error) {
 	var stored storedKey

@@ -14,12 +14,12 @@ const lineRate, lineBurst = 1.0 / 60, 10
 // NewRateLimitedLogger returns a logger that rate-limits each distinct message. The limit is needed because anyone can make a login or a
 // token request fail, and each failure logs a line.
 func NewRateLimitedLogger(log *slog.Logger) *slog.Logger {
-	return slog.New(limitedLog{log.Handler(), limit.NewBuckets[string](lineRate, lineBurst)})
+	return slog.New(limitedLog{log.Handler(), limit.NewTokenBuckets[string](lineRate, lineBurst)})
 }
 
 type limitedLog struct {
 	slog.Handler
-	lines *limit.Buckets[string] // by level and message
+	lines *limit.TokenBuckets[string] // by level and message
 }
 
 func (l limitedLog) Handle(ctx context.Context, r slog.Record) error {

@@ -45,7 +45,7 @@ func TestLoginPagesEscapeCompanyName(t *testing.T) {
 	s := newFixture(t)
 	s.expectResponse(s.browser().authorize(), 200, "<bdi>Shop</bdi>")
 
-	s.config.ID = s.CompanyNamed("<b>Shop</b> \u05d0").ID
+	s.config.ID = s.NewCompanyWithName("<b>Shop</b> \u05d0").ID
 	s.restart()
 	page := s.browser().send(issuer+"/answer?state=x", nil)
 	s.expectResponse(page, 400, "<bdi>&lt;b&gt;Shop&lt;/b&gt; \u05d0</bdi>")

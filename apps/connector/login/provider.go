@@ -47,7 +47,7 @@ type Provider struct {
 	identity atomic.Pointer[identity] // nil if it is not yet known, or if the company is not accredited
 
 	pages, burns *limit.RateLimiter
-	allBurns     *limit.Buckets[struct{}]
+	allBurns     *limit.TokenBuckets[struct{}]
 
 	begun, signedIn, denied, refused, failed atomic.Uint64
 }
@@ -78,7 +78,7 @@ func New(c Config) (*Provider, error) {
 
 	return &Provider{config: c, issuer: issuer, keys: &keyring{rows: c.Rows, now: c.Store.Now}, rows: outcomes{c.Rows, c.Store.Now},
 		jar: cookies{secure: issuer.Scheme == "https"}, pages: limit.NewRateLimiter(pageRate, pageBurst),
-		burns: limit.NewRateLimiter(burnRate, burnBurst), allBurns: limit.NewBuckets[struct{}](allBurnRate, allBurnBurst)}, nil
+		burns: limit.NewRateLimiter(burnRate, burnBurst), allBurns: limit.NewTokenBuckets[struct{}](allBurnRate, allBurnBurst)}, nil
 }
 
 // Mount adds the provider's routes, all of which are below the issuer's path.

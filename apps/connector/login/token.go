@@ -86,7 +86,7 @@ func (s server) Keys(ctx context.Context, _ *op.Request[struct{}]) (*op.Response
 
 func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentials]) (op.Client, error) {
 	app, _ := s.p.config.Store.Application(r.Data.ClientID)
-	if !app.HasSecret(r.Data.ClientSecret) {
+	if !app.MatchesSecret(r.Data.ClientSecret) {
 		return nil, op.NewStatusError(oidc.ErrInvalidClient().WithDescription("client_id or the secret is wrong: "+
 			"send those of an application in the connector's settings, with Basic or in the body"),
 			http.StatusUnauthorized)
@@ -108,7 +108,7 @@ func (p *Provider) normaliseSecret(next http.Handler) http.Handler {
 
 		if id, raw, ok := r.BasicAuth(); ok {
 			app, _ := p.config.Store.Application(id)
-			if _, err := url.QueryUnescape(raw); err != nil || app.HasSecret(raw) {
+			if _, err := url.QueryUnescape(raw); err != nil || app.MatchesSecret(raw) {
 				r = r.Clone(r.Context())
 				r.SetBasicAuth(id, url.QueryEscape(raw))
 			}

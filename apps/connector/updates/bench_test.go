@@ -31,7 +31,7 @@ var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in Bench
 // The b.N customers who revoke are real. The other customers exist only in the connector's store, not at any gate or registry.
 // The run without them is the baseline.
 func BenchmarkRevocation(b *testing.B) {
-	for _, n := range []int{0, testkit.BenchSize(*nOthers, 100)} {
+	for _, n := range []int{0, testkit.BenchmarkProblemSize(*nOthers, 100)} {
 		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
 	}
 }
@@ -99,7 +99,7 @@ func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 		Applications: []customers.Application{{ID: "shop"}},
 	}))
 
-	model := *rogue.Must(s.DraftGrant(s.vault, s.shop, "purchases").Sign(s.Passport().Grant))
+	model := *rogue.Must(s.DraftGrant(s.vault, s.shop, "purchases").Sign(s.NewPassport().Grant))
 	var writers sync.WaitGroup
 	const width = 500
 	for first := range width {
@@ -109,7 +109,7 @@ func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 				g.Iss = registry.ID(fmt.Sprintf("did:dcann:xz:%056d", i))
 				g.Aud = vaults[i%len(vaults)].ID
 				g.Name = grant.Name(fmt.Sprintf("%056d", i))
-				rogue.Must(store.AddCustomer(s.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: &g}))
+				rogue.Must(store.AddCustomer(s.Context(), customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: &g}))
 			}
 		})
 	}
@@ -154,5 +154,5 @@ func (s *fixture) idleRequestRate(vaults []*gatetest.Vault) float64 {
 func (s *fixture) listen() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 	s.Cleanup(server.Close)
-	s.shop = s.CompanyWithDomain(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
+	s.shop = s.NewCompanyWithDomain(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
 }

@@ -41,7 +41,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 
 		// A notice that names a passport, a company, a suspended provider or an unknown identifier gets a 202, but nothing is
 		// stored.
-		for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
+		for _, id := range []registry.ID{s.NewPassport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
 			if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
 				t.Errorf("notice for %s: got status %d, want 202 and no stored vault; the store has:\n%s", id, got, s.dump())
 			}
@@ -75,7 +75,7 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
-		stranger := s.Passport().ID
+		stranger := s.NewPassport().ID
 		s.drain(s.vault)
 		time.Sleep(time.Minute) // pending jobs finish, and the rate limits refill
 		requests := countRequests(s.vault)

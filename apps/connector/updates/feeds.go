@@ -36,7 +36,7 @@ func (f *feeds) run(ctx context.Context) {
 
 	followed := map[registry.Country]bool{}
 	f.config.Store.WatchForWork(ctx, func() {
-		cursors, _ := f.config.Store.Feeds().EventStreamCursors(ctx) // the job runner logs store errors
+		cursors, _ := f.config.Store.FeedStore().EventStreamCursors(ctx) // the job runner logs store errors
 		for country := range cursors {
 			if !followed[country] {
 				followed[country] = true
@@ -51,7 +51,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and its events at these positions have changed
-			err = f.config.Store.Feeds().UnfollowEventStream(ctx, country)
+			err = f.config.Store.FeedStore().UnfollowEventStream(ctx, country)
 		}
 
 		pause = min(2*pause+time.Second, f.config.Poll)
@@ -71,7 +71,7 @@ func (f *feeds) fail(country registry.Country, err error) {
 }
 
 func (f *feeds) stream(ctx context.Context, country registry.Country) error {
-	sources := f.config.Store.Feeds()
+	sources := f.config.Store.FeedStore()
 	cursors, err := sources.EventStreamCursors(ctx)
 	after, ok := cursors[country]
 	if !ok {
@@ -105,7 +105,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 // checkPassport ends a customer's sign-ins whose keys have been removed from the passport's record. It also ensures that the
 // connector follows the event stream of the passport's country.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
-	passport, err := c.Store.Jobs().PassportOf(ctx, j)
+	passport, err := c.Store.JobQueue().PassportOf(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
 		return nil
 	}
@@ -114,7 +114,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	}
 
 	for {
-		followed, err := c.Store.Feeds().EventStreamCursors(ctx)
+		followed, err := c.Store.FeedStore().EventStreamCursors(ctx)
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 			return grant.PassportMoving
 		}
 
-		if err := c.Store.Jobs().ApplyPassportStatus(ctx, j, holder, asked); err != nil || holder.Record == nil {
+		if err := c.Store.JobQueue().ApplyPassportStatus(ctx, j, holder, asked); err != nil || holder.Record == nil {
 			return err
 		}
 
@@ -143,7 +143,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		}
 		// Another job may have started following the event stream first, from a cursor that is later than this proof. Loop and
 		// fetch the record again, so that no change between the proof and that cursor is missed.
-		if err := c.Store.Feeds().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
+		if err := c.Store.FeedStore().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}

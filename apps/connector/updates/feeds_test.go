@@ -51,7 +51,7 @@ func TestFinalDeactivationSetsDeletionDeadline(t *testing.T) {
 
 		// Simulate a recovery, by applying the passport's record from before the deactivation.
 		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
-		rogue.Must(0, s.store.Jobs().ApplyPassportStatus(s.Context(), job, customers.PassportStatus{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
+		rogue.Must(0, s.store.JobQueue().ApplyPassportStatus(s.Context(), job, customers.PassportStatus{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
 		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {
 			t.Errorf("after the recovery: got the event %+v, want no DeleteBy", got)
 		}

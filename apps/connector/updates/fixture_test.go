@@ -95,7 +95,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 
 	s.rows = rows
 	s.webhook = application.URL
-	s.World.SetFault(gatetest.EventStreamFaultID, func(w http.ResponseWriter, r *http.Request) {
+	s.World.SetFault(gatetest.EventStreamPlaceholderID, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case answer := <-s.feed:
 			answer(w, r)
@@ -203,7 +203,7 @@ type holder struct {
 
 // newHolder creates a holder and deposits a grant for the shop at v. The connector is not told about the grant.
 func (s *fixture) newHolder(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
-	h := &holder{Passport: s.Passport(), vault: v}
+	h := &holder{Passport: s.NewPassport(), vault: v}
 	h.strand = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases)
 	c := s.DraftGrant(v, s.shop, h.strand.Strand.Path)
 	c.Retention = 30
@@ -216,7 +216,7 @@ func (s *fixture) newHolder(v *gatetest.Vault, edits ...func(*grant.Content)) *h
 
 // admit signs the holder in at an application.
 func (s *fixture) admit(application string, h *holder) *holder {
-	h.permission = rogue.Must(s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{
+	h.permission = rogue.Must(s.store.AddCustomer(s.Context(), customers.AddCustomerParams{
 		Application: application,
 		Passport:    h.ID,
 		Key:         h.Grant.Key.Public().Multikey(),
@@ -275,7 +275,7 @@ func (s *fixture) passAtGates(d time.Duration) {
 // awaitJobs waits until no job is due.
 func (s *fixture) awaitJobs() {
 	s.Helper()
-	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().LanesWithDueJobs(s.Context()))) == 0 })
+	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.JobQueue().LanesWithDueJobs(s.Context()))) == 0 })
 }
 
 // drain waits until the connector has processed a vault's whole grant feed. To find the end of the feed, it adds one more

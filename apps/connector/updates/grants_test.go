@@ -37,7 +37,7 @@ func TestRevocationEndsAccessAndSetsDeletionDeadline(t *testing.T) {
 			t.Errorf("Access after the revocation: got %v, want Revoked", err)
 		}
 
-		_, err := s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{Application: "shop", Passport: h.ID, Grant: h.grant})
+		_, err := s.store.AddCustomer(s.Context(), customers.AddCustomerParams{Application: "shop", Passport: h.ID, Grant: h.grant})
 		if !errors.Is(err, grant.Revoked) {
 			t.Errorf("Admit after the revocation: got %v, want Revoked", err)
 		}
@@ -47,7 +47,7 @@ func TestRevocationEndsAccessAndSetsDeletionDeadline(t *testing.T) {
 func TestGateNotificationsAreTurnedIntoEvents(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
-		s.shop = s.CompanyWithDomain("shop.home.arpa", nil) // gates do not send notices to .example domains
+		s.shop = s.NewCompanyWithDomain("shop.home.arpa", nil) // gates do not send notices to .example domains
 		s.ServeDomain(s.shop.Domain, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 		s.start()
 		h := s.newCustomer(s.vault, subscribe)

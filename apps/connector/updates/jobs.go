@@ -51,7 +51,7 @@ func (r *runner) run(ctx context.Context) {
 
 	var store failures
 	r.config.Store.WatchForWork(ctx, func() {
-		lanes, err := r.config.Store.Jobs().LanesWithDueJobs(ctx)
+		lanes, err := r.config.Store.JobQueue().LanesWithDueJobs(ctx)
 		if store.set("", err) && err != nil && ctx.Err() == nil {
 			r.config.Log.Error("cannot read the store", why(err))
 		}
@@ -63,7 +63,7 @@ func (r *runner) run(ctx context.Context) {
 
 // fill starts a lane's due jobs, until laneWidth jobs are running in that lane.
 func (r *runner) fill(ctx context.Context, lane string) {
-	due, _ := r.config.Store.Jobs().DueJobsInLane(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
+	due, _ := r.config.Store.JobQueue().DueJobsInLane(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,7 +94,7 @@ func (r *runner) fill(ctx context.Context, lane string) {
 
 // attempt runs a job, and stores the outcome. It returns only store and context errors, not the job's own.
 func (r *runner) attempt(ctx context.Context, j customers.Job) error {
-	queue := r.config.Store.Jobs()
+	queue := r.config.Store.JobQueue()
 	if waits, err := queue.IsQueued(ctx, j); !waits { // the job has finished since fill read it
 		return err
 	}
@@ -159,13 +159,13 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	case customers.CheckPassport:
 		return checkPassport(ctx, r.config, j)
 	}
-	return r.config.Store.Jobs().Do(ctx, j)
+	return r.config.Store.JobQueue().Do(ctx, j)
 }
 
 // inspect fetches a grant, and stores it if it replaces a known grant or accepts an offer. It ignores other grants: a grant that
 // comes from a login is stored by the login itself.
 func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
-	queue := r.config.Store.Jobs()
+	queue := r.config.Store.JobQueue()
 	if held, err := queue.IsGrantInUse(ctx, ref); held || err != nil {
 		return err
 	}

@@ -25,11 +25,11 @@ type notices struct {
 	// A notice about an unknown provider costs a registry lookup, so these are rate-limited. The limit
 	// per sender keeps one sender from using up the total.
 	bySender *limit.RateLimiter
-	total    *limit.Buckets[struct{}]
+	total    *limit.TokenBuckets[struct{}]
 }
 
 func newNotices(c Config, v *vaults, n *counts) *notices {
-	return &notices{c, v, n, limit.NewRateLimiter(1, 10), limit.NewBuckets[struct{}](10, 50)}
+	return &notices{c, v, n, limit.NewRateLimiter(1, 10), limit.NewTokenBuckets[struct{}](10, 50)}
 }
 
 func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -79,7 +79,7 @@ func (n *notices) meet(ctx context.Context, provider registry.ID) error {
 	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	switch {
 	case p.ActiveProvider():
-		return n.config.Store.Feeds().AddVault(ctx, provider)
+		return n.config.Store.FeedStore().AddVault(ctx, provider)
 	case p.Unproved != nil && p.Unproved.Reason != grant.CountrySuspended:
 		return p.Unproved
 	}

@@ -98,7 +98,7 @@ func (o *offers) accept(ctx context.Context, g *grant.Grant) error {
 	if _, _, err := o.published.Accept(ctx, url.Values{"provider": {string(g.Aud)}, "grant": {string(g.Name)}}); err != nil {
 		return err
 	}
-	_, err := o.config.Store.AddCustomer(ctx, customers.NewCustomerRequest{Application: offer.Application, Passport: g.Iss, Grant: g,
+	_, err := o.config.Store.AddCustomer(ctx, customers.AddCustomerParams{Application: offer.Application, Passport: g.Iss, Grant: g,
 		Offer: offer.ID, Subscribe: offer.Allows(grant.Subscribe)})
 	return err
 }

@@ -50,7 +50,7 @@ func TestGrantRemainsValidIfMoveIsAbandonedDuringOutage(t *testing.T) {
 		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondUnavailable) },
 		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetFault(h.vault.ID, gatetest.RespondUnavailable) },
 		"silent registry":          func(s *fixture, h *holder) { s.World.SetFault(h.ID, staySilent) },
-		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondFalseNotFound) },
+		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondNotFoundWithoutProof) },
 		"rate limit":               func(_ *fixture, h *holder) { h.vault.SetHandler(http.HandlerFunc(limitRate)) },
 		"silent vault":             func(_ *fixture, h *holder) { h.vault.SetHandler(http.HandlerFunc(staySilent)) },
 	}
@@ -72,7 +72,7 @@ func TestGrantRemainsValidIfMoveIsAbandonedDuringOutage(t *testing.T) {
 				s.World.SetFault(h.ID, nil)
 				s.World.SetFault(h.vault.ID, nil)
 				h.vault.SetHandler(h.vault.Gate)
-				testkit.RetryUntilOKWithin(t, 2*time.Minute, testkit.ErrorUnless("the job has ended", func() bool { return !s.hasEndGrantJob() }))
+				testkit.RetryUntilOKWithin(t, 2*time.Minute, testkit.ConditionAsErrorFunc("the job has ended", func() bool { return !s.hasEndGrantJob() }))
 				s.expectEvents(h, "granted")
 				s.expectReadable(h)
 			})

@@ -158,7 +158,7 @@ func TestGrantChecksAreThrottledAfterScopeChange(t *testing.T) {
 		var tokens requestLog
 		for _, v := range vaults {
 			onToken(v, tokens.add)
-			rogue.Must(0, s.store.Feeds().SetAccreditationDigest(s.Context(), v.ID, "another scope"))
+			rogue.Must(0, s.store.FeedStore().SetAccreditationDigest(s.Context(), v.ID, "another scope"))
 		}
 		s.restartAfter(91*time.Second, counter)
 		s.awaitJobs()
@@ -266,7 +266,7 @@ func TestRoutineGrantCheckKeepsCachedAccess(t *testing.T) {
 				takeDown(s.vault)
 			}
 			job := customers.Job{Kind: customers.CheckGrant, Provider: s.vault.ID, Subject: string(h.grant.Name)}
-			if err := s.store.Jobs().Do(s.Context(), job); (err != nil) != vaultDown {
+			if err := s.store.JobQueue().Do(s.Context(), job); (err != nil) != vaultDown {
 				t.Fatalf("vault down %t: the check returned %v", vaultDown, err)
 			}
 

@@ -143,13 +143,13 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 	}))
 
 	for _, key := range []jws.Multikey{phone, laptop} {
-		rogue.Must(store.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: create.ID, Key: key}))
+		rogue.Must(store.AddCustomer(ctx, customers.AddCustomerParams{Application: "shop", Passport: create.ID, Key: key}))
 	}
 	ago = 0
 	reader := rogue.Must(updates.New(updates.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
 	testkit.Eventually(t, "the first check is done", func() bool {
-		return len(rogue.Must(store.Feeds().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.Jobs().LanesWithDueJobs(ctx))) == 0
+		return len(rogue.Must(store.FeedStore().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.JobQueue().LanesWithDueJobs(ctx))) == 0
 	})
 
 	// Remove the phone's key.

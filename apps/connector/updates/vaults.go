@@ -24,15 +24,15 @@ const retries = 5
 // vaults runs one grant feed reader for each stored provider.
 type vaults struct {
 	config  Config
-	sources customers.Feeds
+	sources customers.FeedStore
 	counts  *counts
-	readers sync.Map                    // by provider: a channel that signals a pending fetch
-	empty   *limit.Buckets[registry.ID] // limits fetches that find nothing, so that forged notices cannot flood a vault
+	readers sync.Map                         // by provider: a channel that signals a pending fetch
+	empty   *limit.TokenBuckets[registry.ID] // limits fetches that find nothing, so that forged notices cannot flood a vault
 	failing failures
 }
 
 func newVaults(c Config, n *counts) *vaults {
-	return &vaults{config: c, sources: c.Store.Feeds(), counts: n, empty: limit.NewBuckets[registry.ID](2, 10)}
+	return &vaults{config: c, sources: c.Store.FeedStore(), counts: n, empty: limit.NewTokenBuckets[registry.ID](2, 10)}
 }
 
 // wake makes a provider's reader fetch once more. It reports whether there is such a reader.
@@ -52,7 +52,7 @@ func (v *vaults) run(ctx context.Context) {
 	defer all.Wait()
 	defer v.readers.Clear()
 	v.config.Store.WatchForWork(ctx, func() {
-		providers, _ := v.sources.VaultProviders(ctx) // the job runner logs store errors
+		providers, _ := v.sources.ProviderIDs(ctx) // the job runner logs store errors
 		for _, provider := range providers {
 			if _, ok := v.readers.Load(provider); !ok {
 				wanted := make(chan struct{}, 1)
@@ -67,7 +67,7 @@ func (v *vaults) run(ctx context.Context) {
 // providers and the company.
 func (v *vaults) poll(ctx context.Context) {
 	for timeutil.Sleep(ctx, v.config.Poll) {
-		providers, _ := v.sources.VaultProviders(ctx)
+		providers, _ := v.sources.ProviderIDs(ctx)
 		for _, provider := range providers {
 			v.wake(provider)
 		}

@@ -77,7 +77,7 @@ func NewSecret() string {
 // New validates the webhook URL and secret of each application in the store, and returns a Sender. It does no I/O.
 func New(store *customers.Store, c Config) (*Sender, error) {
 	if c.Transport == nil {
-		t := outbound.New(nil)
+		t := outbound.NewTransport(nil)
 		t.MaxIdleConnsPerHost = 2 * workers
 		c.Transport = outbound.WrapWithFailover(t)
 	}

@@ -124,7 +124,7 @@ func (s *fixture) raise(customer int) {
 			Exp: time.Now().AddDate(1, 0, 0).Unix(),
 		},
 	}
-	rogue.Must(s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g}))
+	rogue.Must(s.store.AddCustomer(s.Context(), customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: g}))
 }
 
 // deliveredAfter advances the clock by d, and returns all events delivered so far.
@@ -242,7 +242,7 @@ func TestRevocationIsDeliveredWithPriority(t *testing.T) {
 
 			revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: grant.Name(fmt.Sprint(n)), Event: grant.EventRevoked}}
 			page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}
-			rogue.Must(0, s.store.Feeds().ApplyFeedPage(s.Context(), passport(-1), page))
+			rogue.Must(0, s.store.FeedStore().ApplyFeedPage(s.Context(), passport(-1), page))
 
 			var got []customers.EventType
 			for _, e := range s.deliveredAfter(3 * time.Second) {

@@ -28,7 +28,7 @@ func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer
 // findOrphans handles PathOrphans.
 func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, error) {
 	if c.Quick {
-		small, err := g.Customers().IsSmallVault(ctx)
+		small, err := g.Customers().IsVaultQuickToSearch(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -36,5 +36,5 @@ func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, e
 			return nil, grant.Errorf(vault.Conflict, "the vault is too large for a quick search")
 		}
 	}
-	return g.FindOrphans(ctx, c.Passport)
+	return g.FindOrphanedData(ctx, c.Passport)
 }

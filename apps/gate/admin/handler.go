@@ -21,7 +21,7 @@ import (
 )
 
 // Handler serves the admin calls. It does no authentication: any process that can open the admin socket may make every call.
-func Handler(g *gate.Gate, backup *Backups) http.Handler {
+func Handler(g *gate.Gate, backup *BackupService) http.Handler {
 	mux := http.NewServeMux()
 	route := func(path string, do func(context.Context, Request, http.ResponseWriter) error) {
 		mux.Handle("POST "+path, handleCall(func(r *http.Request, c Request, w http.ResponseWriter) error { return do(r.Context(), c, w) }))
@@ -32,7 +32,7 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 			if err != nil {
 				return err
 			}
-			return adminrpc.Reply(w, result)
+			return adminrpc.WriteResult(w, result)
 		})
 	}
 	change := func(path string, do func(context.Context, Request) error) {

@@ -27,7 +27,7 @@ func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.CollectorFun
 
 		if cert := h.Listener.Certificate(); cert != nil {
 			s.Gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
-				float64(cert.Expires().Unix()))
+				float64(cert.ExpiryTime().Unix()))
 		}
 		if n := m.health.Load().inodes; n.known() {
 			s.Gauge("dcann_gate_inodes", "Inodes of the file system under the data directory that has the smallest share left.",
@@ -40,7 +40,7 @@ func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.CollectorFun
 // backlogTimeout is how long a scrape waits for the store before it omits the backlog metrics.
 const backlogTimeout = 2 * time.Second
 
-// backlogMetrics exports gate.Backlog as gauges.
+// backlogMetrics exports gate.MaintenanceBacklog as gauges.
 func backlogMetrics(g *gate.Gate) metric.CollectorFunc {
 	var reads singleflight.Group // so that a hung disk blocks only one goroutine
 	return func(s metric.Scrape) {
@@ -49,7 +49,7 @@ func backlogMetrics(g *gate.Gate) metric.CollectorFunc {
 
 		var read singleflight.Result
 		select {
-		case read = <-reads.DoChan("", func() (any, error) { return g.Backlog(ctx) }):
+		case read = <-reads.DoChan("", func() (any, error) { return g.MaintenanceBacklog(ctx) }):
 		case <-ctx.Done():
 			return
 		}
@@ -57,7 +57,7 @@ func backlogMetrics(g *gate.Gate) metric.CollectorFunc {
 			return
 		}
 
-		backlog := read.Val.(gate.Backlog)
+		backlog := read.Val.(gate.MaintenanceBacklog)
 		s.Gauge("dcann_gate_erasures_waiting", "Erased customers whose remains are still searched for.", float64(backlog.Erasures))
 		for _, p := range backlog.Passes {
 			s.Gauge("dcann_gate_pass_running", "1 while a pass through the whole store is under way.",

@@ -84,7 +84,7 @@ func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	if ctx.Err() != nil {
 		return
 	}
-	h.checks = append(h.checks, readiness.Warn.CheckWithProblemIf("inodes", h.inodes.low(), inodeWarning))
+	h.checks = append(h.checks, readiness.Warn.NewConditionalCheck("inodes", h.inodes.low(), inodeWarning))
 
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
 		h.reserved = issuer.Path + vault.PathReserved

@@ -133,7 +133,7 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 // a real restore, and a real gate's revocations must be kept.
 func addJournals(ch *backups.RestoreSelector, plan backups.Plan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
-	c := plan.Catalog.WithSeriesPrefix(plan.Timeline.Owner)
+	c := plan.Catalog.FilterBySeriesPrefix(plan.Timeline.Owner)
 	js.backupTime = b.Time
 	js.add(changeFilesOf(c, plan.Timeline.ID))
 

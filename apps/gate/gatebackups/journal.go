@@ -117,13 +117,13 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 	}
 }
 
-// FindChangeFileAheadOfJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
-// none. It checks the named files, and the file that runs.BackupNewerThanData names. It skips files from other timelines, files
+// FindChangeFileNewerThanJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
+// none. It checks the named files, and the file that runs.RollbackEvidenceFile names. It skips files from other timelines, files
 // dated in the future, and files whose time runs.IsExpectedBackupTime accepts.
-func FindChangeFileAheadOfJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
-	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.BackupNewerThanData()})
+func FindChangeFileNewerThanJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
+	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.RollbackEvidenceFile()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {
-		return p.JournalOrigin == origin && !runs.IsExpectedBackupTime(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
+		return p.JournalOrigin == origin && !runs.IsExpectedBackupTime(p.Time) && !lastbackup.IsInFuture(p.Time, time.Now())
 	})
 
 	slices.Reverse(changeFiles)

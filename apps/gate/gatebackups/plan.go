@@ -26,8 +26,8 @@ const AcceptJournalCopyFlag = "accept-journal-copy"
 const CancelledInvitationsWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
-// TestRestoreSettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
-const TestRestoreSettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
+// AdviceToAvoidTestingSecondBackup tells the operator how to avoid testing a second backup (Plan.Alternative).
+const AdviceToAvoidTestingSecondBackup = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
 // Options describe the gate being restored.
 type Options struct {
@@ -144,7 +144,7 @@ func (p *RestorePlan) chooseBackup(ctx context.Context) error {
 		return p.takeNamedBackup(ctx)
 	}
 
-	plan, err := ch.Plan(ctx, backups.OrganisationSeriesName("gate", p.gate.Provider))
+	plan, err := ch.PlanRestore(ctx, backups.OrganisationSeriesName("gate", p.gate.Provider))
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (p *RestorePlan) checkIsOwn(plan backups.Plan) error {
 // those files, restoring a backup that was copied elsewhere would undo later erasures.
 func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
-	if more := ch.ListBackupDir(ctx, c); len(more.JournalChanges) > 0 {
+	if more := ch.ListExtraFilesInBackupDir(ctx, c); len(more.JournalChanges) > 0 {
 		ch.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
 			"name one backup and add --no-changes", more)
 		c = withChangeFiles(c, more)
@@ -252,14 +252,14 @@ func (p *RestorePlan) takeNamedBackup(ctx context.Context) error {
 		}
 		return p.addJournalsBeside(catalog, b)
 	}
-	catalog = catalog.WithSeriesPrefix(backups.OrganisationSeriesName("gate", p.gate.Provider))
+	catalog = catalog.FilterBySeriesPrefix(backups.OrganisationSeriesName("gate", p.gate.Provider))
 	return addOwnJournals(ch, catalog, p.gate.ServedTimelines, p.changesNothing(), &p.sources)
 }
 
 // addJournalsBeside adds the journals in c that must be replayed after b, just as if b had been chosen automatically from c.
 func (p *RestorePlan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
 	own := backups.Timeline{ID: b.Timeline, Owner: backups.SeriesOwner(b.Series), Last: b.Time}
-	for _, t := range c.WithSeriesPrefix(own.Owner).Timelines() {
+	for _, t := range c.FilterBySeriesPrefix(own.Owner).Timelines() {
 		if t.ID == own.ID {
 			own = t
 		}
@@ -285,7 +285,7 @@ func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	case p.gate.StoresUnknown:
 		p.Alternative = withFiles[0].Path()
 		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate with local files would restore %s. "+
-			"Both are tested: %s", p.Alternative, TestRestoreSettingsAdvice)
+			"Both are tested: %s", p.Alternative, AdviceToAvoidTestingSecondBackup)
 	default:
 		p.choice.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
 		best = withFiles[0]

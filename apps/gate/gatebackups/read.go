@@ -42,7 +42,7 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 		c := JournalCopy{ID: id}
 		tree := linkChangeFiles(groups[id])
 		for _, p := range tree.changeFiles {
-			if !lastbackup.InFuture(p.Time, now) {
+			if !lastbackup.IsInFuture(p.Time, now) {
 				c.Time = p.Time
 			}
 		}
@@ -99,7 +99,7 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		failed, err := js.verifyChangeFiles(ctx, in, b.changeFiles, checked)
 		switch {
 		case err == nil:
-		case ctx.Err() != nil || !backups.IsUnreadable(err):
+		case ctx.Err() != nil || !backups.IsAccessError(err):
 			return err
 		case len(js.detour(failed)) > 0:
 			in.Say("WARNING: trying other change files instead of %v", err)
@@ -188,7 +188,7 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 		}
 
 		err := copyChangeFile(ctx, in, io.Discard, f, p.Length())
-		if backups.IsUnreadable(err) {
+		if backups.IsAccessError(err) {
 			return p, err
 		}
 		if err != nil {

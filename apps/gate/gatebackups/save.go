@@ -43,9 +43,9 @@ type JournalSource struct {
 	Whole bool
 }
 
-// ErrFirstCopyNeedsRunningGate is returned if JournalSource.Stopped or Incomplete is set, and the timeline has no earlier copy of the
+// ErrNoEarlierJournalCopy is returned if JournalSource.Stopped or Incomplete is set, and the timeline has no earlier copy of the
 // journal.
-var ErrFirstCopyNeedsRunningGate = errors.New("the first copy of a journal needs its running gate")
+var ErrNoEarlierJournalCopy = errors.New("the first copy of a journal needs its running gate")
 
 // saver holds the state of one SaveJournal call.
 type saver struct {
@@ -75,7 +75,7 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 
 	onlyGrowth := from.Stopped || from.Incomplete
 	if onlyGrowth && len(stored) == 0 {
-		return "", ErrFirstCopyNeedsRunningGate
+		return "", ErrNoEarlierJournalCopy
 	}
 	if err := s.warnOfRollback(ctx, from, stored); err != nil {
 		return "", err
@@ -178,7 +178,7 @@ func (s saver) putChangeFile(ctx context.Context, p changeFile, journal io.Reade
 
 	// Encrypt once just to measure the size, because the file's name includes the size, and a bucket needs the name before the
 	// upload.
-	size, err := s.to.MeasureSize(copyTo)
+	size, err := s.to.MeasureStoredSize(copyTo)
 	if err != nil {
 		return "", err
 	}

@@ -122,7 +122,7 @@ func (w *World) resolverOptions() resolver.Options {
 func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/records/"), "/")
 	if r.URL.Path == wire.PathEvents {
-		id = string(EventStreamFaultID)
+		id = string(EventStreamPlaceholderID)
 	}
 
 	w.mu.Lock()
@@ -183,9 +183,9 @@ func (w *World) Resolver() *resolver.Resolver {
 	return r
 }
 
-// EventStreamFaultID is a placeholder record ID. Pass it to SetFault to install a handler for the event stream, which the fake
+// EventStreamPlaceholderID is a placeholder record ID. Pass it to SetFault to install a handler for the event stream, which the fake
 // registry otherwise lacks.
-const EventStreamFaultID registry.ID = "events"
+const EventStreamPlaceholderID registry.ID = "events"
 
 // SetFault makes the given handler serve the registry's lookups of one record. A nil handler restores normal responses.
 func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
@@ -218,8 +218,8 @@ func RespondUnavailable(w http.ResponseWriter, _ *http.Request) {
 	rogue.WriteProblem(w, registry.Unavailable)
 }
 
-// RespondFalseNotFound is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
-func RespondFalseNotFound(w http.ResponseWriter, _ *http.Request) {
+// RespondNotFoundWithoutProof is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
+func RespondNotFoundWithoutProof(w http.ResponseWriter, _ *http.Request) {
 	rogue.WriteProblem(w, registry.NotFound)
 }
 
@@ -286,18 +286,18 @@ func (w *World) organisation(content registry.Record) Organisation {
 
 // Company registers a company with the domain shop.example. The optional bounds limit the use for which it is accredited.
 func (w *World) Company(most *registry.Bounds) Organisation {
-	return w.CompanyWithDomain("shop.example", most)
+	return w.NewCompanyWithDomain("shop.example", most)
 }
 
-// CompanyWithDomain is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
-func (w *World) CompanyWithDomain(domain string, most *registry.Bounds) Organisation {
+// NewCompanyWithDomain is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
+func (w *World) NewCompanyWithDomain(domain string, most *registry.Bounds) Organisation {
 	return w.organisation(registry.Record{Name: "Shop", Domain: domain, Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }
 
-// CompanyNamed registers a company with the given name. A test cannot set the name later, because the fake registry cannot rename
+// NewCompanyWithName registers a company with the given name. A test cannot set the name later, because the fake registry cannot rename
 // an organisation.
-func (w *World) CompanyNamed(name string) Organisation {
+func (w *World) NewCompanyWithName(name string) Organisation {
 	return w.organisation(registry.Record{Name: name, Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases}}}})
 }
@@ -329,8 +329,8 @@ type Passport struct {
 	Grant, Auth grant.Signer
 }
 
-// Passport registers a new passport.
-func (w *World) Passport() Passport {
+// NewPassport registers a new passport.
+func (w *World) NewPassport() Passport {
 	var p Passport
 	p.Record, p.Grant = w.create(registry.Record{Kind: registry.Passport}, "grant-1", registry.UseGrant)
 	p.Auth = p.AddKey("auth-1", registry.UseAuth, jws.Ed25519)

@@ -40,10 +40,10 @@ const (
 	FullPagingFiles  = 1001
 )
 
-// FilesNeededToTestPaging returns how many files the paging test must create to show that dir is listed completely. A server that
+// PagingTestFileCount returns how many files the paging test must create to show that dir is listed completely. A server that
 // passes the quick test can list QuickPagingFiles entries without truncation. The quick test is therefore enough if dir's tree
 // has fewer entries.
-func (v *Client) FilesNeededToTestPaging(ctx context.Context, dir string) int {
+func (v *Client) PagingTestFileCount(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
 	for i, dirs := 0, []string{dir}; i < len(dirs); i++ {

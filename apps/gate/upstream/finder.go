@@ -8,9 +8,9 @@ import (
 
 // This file checks that a file or a folder exists under exactly the given name.
 
-// HasExactName reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
+// HasEntryWithExactName reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
 // request for the name is not enough, because some servers ignore case or add an extension.
-func (v *Client) HasExactName(ctx context.Context, dir, name string) (bool, error) {
+func (v *Client) HasEntryWithExactName(ctx context.Context, dir, name string) (bool, error) {
 	return v.NewExistenceCache().has(ctx, dir, name)
 }
 
@@ -25,7 +25,7 @@ type ExistenceCache struct {
 
 func (v *Client) NewExistenceCache() *ExistenceCache { return &ExistenceCache{vault: v} }
 
-// Has is like Client.HasExactName, but takes a path relative to the root.
+// Has is like Client.HasEntryWithExactName, but takes a path relative to the root.
 func (x *ExistenceCache) Has(ctx context.Context, path string) (bool, error) {
 	found, err := x.has(ctx, "", path)
 	if found || err != nil {

@@ -48,7 +48,7 @@ func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *F
 	if kind, err := f.kindOf(ctx, dir+name); err != nil || kind != kindFile {
 		return err
 	}
-	if kept, err := v.HasExactName(ctx, dir, name); err != nil || !kept { // the server may have matched a similar name
+	if kept, err := v.HasEntryWithExactName(ctx, dir, name); err != nil || !kept { // the server may have matched a similar name
 		return err
 	}
 	return errors.New("the upstream has accepted a DELETE, but still has the file: run dcann gate check")
@@ -58,7 +58,7 @@ func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *F
 // does not look the names up first, so pass only names that the upstream has listed and served as files. A missing file is not an
 // error.
 func (v *Client) RemoveFiles(ctx context.Context, dir string, names []string) error {
-	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.IfErrorIs(errBusy)}
+	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.ErrorMatcher(errBusy)}
 	for _, name := range names {
 		if err := checkFile(dir, name); err != nil {
 			return err

@@ -21,10 +21,10 @@ func (l MissingData) worse(other MissingData) MissingData {
 	return cmp.Or(l, other)
 }
 
-// LossComparedTo compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
+// FindMissingData compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
 // "deleted" callback reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing
 // strand always counts as a loss, since the holder may have removed it because its vault is gone.
-func (x *Index) LossComparedTo(older *Index, deleted func(*Strand, File) bool) (lack MissingData) {
+func (x *Index) FindMissingData(older *Index, deleted func(*Strand, File) bool) (lack MissingData) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
 			lack = lack.worse(now.lacks(old, deleted))
@@ -102,9 +102,9 @@ func compareAge(a, b File) int {
 	return a.Stored.Compare(b.Stored)
 }
 
-// LossComparedTo is like Index.LossComparedTo, but also compares the receipts.
-func (r *Reader) LossComparedTo(older *Reader, deleted func(*Strand, File) bool) MissingData {
-	if lack := r.Index.LossComparedTo(&older.Index, deleted); lack != (MissingData{}) {
+// FindMissingData is like Index.FindMissingData, but also compares the receipts.
+func (r *Reader) FindMissingData(older *Reader, deleted func(*Strand, File) bool) MissingData {
+	if lack := r.Index.FindMissingData(&older.Index, deleted); lack != (MissingData{}) {
 		return lack
 	}
 	for _, name := range older.Grants {
@@ -123,10 +123,10 @@ func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
 	for _, s := range other.Strands {
 		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
 		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {
-			return false // LossComparedTo would accept a later version of the file
+			return false // FindMissingData would accept a later version of the file
 		}
 	}
-	return r.LossComparedTo(other, func(*Strand, File) bool { return false }) == MissingData{} && r.verify(ctx) == nil
+	return r.FindMissingData(other, func(*Strand, File) bool { return false }) == MissingData{} && r.verify(ctx) == nil
 }
 
 func setOf[T comparable](list []T) map[T]bool {

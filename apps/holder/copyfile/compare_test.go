@@ -36,7 +36,7 @@ func TestVersionComparisonIgnoresClientModificationTime(t *testing.T) {
 		"restored since the write": {was: revised("a", 1, "old"), now: revised("a", 2, "other"), succeeds: false},
 		"edited before the copy":   {was: revised("a", 1, "other"), now: revised("a", 2, "new"), succeeds: false},
 	} {
-		got := index(c.now, "new").LossComparedTo(index(c.was, "old"), func(*Strand, File) bool { return false })
+		got := index(c.now, "new").FindMissingData(index(c.was, "old"), func(*Strand, File) bool { return false })
 		if (got == MissingData{}) != c.succeeds {
 			t.Errorf("%s: Lacks = %+v, want nothing lacking: %t", name, got, c.succeeds)
 		}

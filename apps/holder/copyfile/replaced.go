@@ -13,7 +13,7 @@ import (
 // such differences, and the caller can then keep just these files instead of the whole older copy. The result is nil if r lacks
 // anything other than files, or if an affected strand has moved or reports data loss.
 func (r *Reader) FilesOnlyInOlderCopy(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
-	rest := r.LossComparedTo(older, func(old *Strand, f File) bool {
+	rest := r.FindMissingData(older, func(old *Strand, f File) bool {
 		if deleted(old, f) {
 			return true
 		}

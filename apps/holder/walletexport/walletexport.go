@@ -49,7 +49,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		return err
 	}
 
-	if err := add(markerFile, fmt.Appendf(nil, "{\"v\":%d}\n", walletdir.Version)); err != nil {
+	if err := add(markerFile, fmt.Appendf(nil, "{\"v\":%d}\n", walletdir.FileFormatVersion)); err != nil {
 		return nil, 0, err
 	}
 
@@ -192,7 +192,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 			return 0, broken(err)
 		}
 		if files < 0 {
-			err = formatversion.CheckJSON("the export", content, walletdir.Version)
+			err = formatversion.CheckJSON("the export", content, walletdir.FileFormatVersion)
 		} else {
 			err = createFile(filepath.Join(into, h.Name), content)
 		}

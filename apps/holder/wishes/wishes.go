@@ -48,5 +48,5 @@ func Edit(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]of
 	if err != nil {
 		return nil, err
 	}
-	return all, walletdir.Write(walletdir.Path(dir, wishesFile), keptWishes{walletdir.Version, all})
+	return all, walletdir.Write(walletdir.Path(dir, wishesFile), keptWishes{walletdir.FileFormatVersion, all})
 }

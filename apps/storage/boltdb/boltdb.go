@@ -135,7 +135,7 @@ func checkFormat(tx *bolt.Tx) error {
 	}
 
 	if found > format {
-		return storage.FormatTooNewError(found, format)
+		return storage.NewUnsupportedFormatError(found, format)
 	}
 	if found != format || tx.Bucket(rowsBucket) == nil {
 		return errors.New("the file is not the store of a gate")

@@ -122,7 +122,7 @@ func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^TestAcknowledgedWritesSurviveKill$")
 	cmd.Env = append(os.Environ(), "BOLTDB_TEST_WRITER="+dir)
 	writer := proc.Start(t, cmd)
-	must(t, writer.AwaitCondition(t.Context(), testkit.ErrorUnless("200 keys", func() bool { return strings.Count(writer.Log(), "\n") >= 200 })))
+	must(t, writer.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("200 keys", func() bool { return strings.Count(writer.Log(), "\n") >= 200 })))
 	if writer.Stop(os.Kill) != -1 {
 		t.Fatal("the writer ended by itself")
 	}

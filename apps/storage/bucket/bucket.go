@@ -69,7 +69,7 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	// correct region, so reconnect using that region.
 	err = s.exists(ctx)
 	if region := s.client.RegionFromError(err); region != "" && s.client.Region == "" {
-		s.client.CloseIdle()
+		s.client.CloseIdleConnections()
 		o.Region = region
 		if err := s.connect(o); err != nil {
 			return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
@@ -158,7 +158,7 @@ func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, pos
 
 // Close closes the idle connections.
 func (s *Store) Close() error {
-	s.client.CloseIdle()
+	s.client.CloseIdleConnections()
 	return nil
 }
 

@@ -107,7 +107,7 @@ func (s *Store) open(dir string) (err error) {
 func checkFormat(text string) error {
 	found, _ := strconv.Atoi(strings.TrimSpace(text))
 	if found > format {
-		return storage.FormatTooNewError(found, format)
+		return storage.NewUnsupportedFormatError(found, format)
 	}
 	if found != format {
 		return errors.New(`its file "format" was not written by a gate: name another directory`)

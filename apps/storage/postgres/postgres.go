@@ -80,7 +80,7 @@ func prepare(s *session) error {
 		return fmt.Errorf("cannot read the table dcann_gate_format: %w", err)
 	}
 	if found > format {
-		return storage.FormatTooNewError(found, format)
+		return storage.NewUnsupportedFormatError(found, format)
 	}
 	return nil
 }

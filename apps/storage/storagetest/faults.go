@@ -40,8 +40,8 @@ func NewS3FaultProxy(t testing.TB, endpoint string) *S3FaultProxy {
 	return p
 }
 
-// Inject replaces the proxy's fault.
-func (p *S3FaultProxy) Inject(fault S3FaultHandler) { p.fault.Store(&fault) }
+// SetFault replaces the proxy's fault.
+func (p *S3FaultProxy) SetFault(fault S3FaultHandler) { p.fault.Store(&fault) }
 
 // ClearFault makes the proxy forward all requests unchanged again.
 func (p *S3FaultProxy) ClearFault() { p.fault.Store(nil) }

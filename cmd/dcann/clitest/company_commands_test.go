@@ -176,6 +176,6 @@ func TestCoalitionShowsMemberCountAndLastPoll(t *testing.T) {
 	// Publishing warns if fewer than 200 members were counted.
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
 		runAgainstCoalition(t, "publish",
-			coalition.AnswerCountResult{Outcomes: map[coalition.GrantOutcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
+			coalition.TallyResult{Outcomes: map[coalition.GrantOutcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
 	}
 }

@@ -42,7 +42,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	ctx := t.Context()
 	v := w.Vault(nil)
 	shop := w.Company(nil)
-	alice := w.Passport()
+	alice := w.NewPassport()
 
 	// Store the record in Alice's vault.
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
@@ -63,7 +63,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	t.Cleanup(func() { c.Close() })
 
 	// Make Alice a customer.
-	rogue.Must(c.Store.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: alice.ID, Scopes: []string{"purchases"},
+	rogue.Must(c.Store.AddCustomer(ctx, customers.AddCustomerParams{Application: "shop", Passport: alice.ID, Scopes: []string{"purchases"},
 		Grant: alice.GiveGrant(v, w.DraftGrant(v, shop, path))}))
 	api := httptest.NewServer(c.API)
 	t.Cleanup(api.Close)

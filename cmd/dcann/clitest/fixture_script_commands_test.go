@@ -137,7 +137,7 @@ func (execute executor) eventually(ts *testscript.TestScript, neg bool, args []s
 	requireUsage(ts, neg, len(args) >= 1, "eventually PROGRAM …")
 	var code int
 	var show func()
-	err := testkit.Poll(context.Background(), waitTimeout, testkit.ErrorUnless("exit code 0", func() bool {
+	err := testkit.Poll(context.Background(), waitTimeout, testkit.ConditionAsErrorFunc("exit code 0", func() bool {
 		if code, show = execute(ts, args); code != 0 {
 			time.Sleep(200 * time.Millisecond) // poll less often, because running a command is expensive
 		}

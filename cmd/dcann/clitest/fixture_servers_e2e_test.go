@@ -145,12 +145,12 @@ func (s serverCase) checkProcess(t *testing.T) {
 	await(func() error {
 		return checkResponse(cmp.Or(ready.Monitor, ready.HTTP)+"/readyz", `(?s)^200 ok.*`+expired, 3)
 	})
-	await(testkit.ErrorUnless("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
+	await(testkit.ConditionAsErrorFunc("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
 
 	// The server survives SIGHUP, and serves a renewed certificate (serial number 2).
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
 	p.Signal(syscall.SIGHUP) // if the signal kills the server, the next check fails
-	await(testkit.ErrorUnless("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
+	await(testkit.ConditionAsErrorFunc("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
 	if s.organisation != "" { // a damaged cache fails every look-up

@@ -60,7 +60,7 @@ func prepareTests() {
 type unpooledTransport struct{}
 
 func (unpooledTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	t := outbound.New(nil)
+	t := outbound.NewTransport(nil)
 	t.DisableKeepAlives = true
 	return t.RoundTrip(r)
 }

@@ -208,7 +208,7 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(from, "a"), bytes.Repeat([]byte("row"), 1000), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		src, err := archive.New(vfs.Default, from, archive.Header{Kind: "backup", Created: time.Now()})
+		src, err := archive.NewSourceDir(vfs.Default, from, archive.Header{Kind: "backup", Created: time.Now()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -164,7 +164,7 @@ func (f *fieldTest) checkStrandCopies(id registry.ID, d registry.Disclosure) {
 func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[registry.Strand]) {
 	t := f.t
 	inv := f.inventory(id)
-	preview := func(s registry.Strand) walletdir.Effects {
+	preview := func(s registry.Strand) walletdir.OperationEffects {
 		d := f.disclose(s)
 		next := wallet.Update(inv.History)
 		next.Record.Strands = []registry.Digest{d.Digest}

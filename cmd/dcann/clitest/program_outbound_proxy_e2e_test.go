@@ -148,7 +148,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 		if strings.HasPrefix(command, "serve") {
 			proc.Output(t, dcann("cluster found --admin unix:fr.sock --retry 1m"))
 		}
-		err := program.AwaitCondition(t.Context(), testkit.ErrorUnless("a request", func() bool {
+		err := program.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("a request", func() bool {
 			if len(asked) == 0 && strings.Contains(command, listen) {
 				fetchStatusAndBody(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
 			}

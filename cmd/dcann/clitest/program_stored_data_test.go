@@ -86,7 +86,7 @@ var (
 )
 
 func newRecipient(t *testing.T) string {
-	_, recipient, err := backups.NewKey()
+	_, recipient, err := backups.GenerateAgeKey()
 	if err != nil {
 		t.Fatal(err)
 	}

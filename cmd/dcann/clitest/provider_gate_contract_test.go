@@ -89,7 +89,7 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 		_, err = f.client().Redeem(ctx, vault.Redemption{Invitation: code})
 		f.check(err)
 
-		f.contract.CheckAllResponsesTested()
+		f.contract.FailOnUntestedResponses()
 	})
 }
 

@@ -135,7 +135,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 
 	// Once xb is reachable, the gate accepts the strand abroad too.
 	zone.down.Store(false)
-	testkit.RetryUntilOKWithin(t, time.Minute+testkit.WaitTimeout, testkit.ErrorUnless("the gate stops warning", func() bool {
+	testkit.RetryUntilOKWithin(t, time.Minute+testkit.WaitTimeout, testkit.ConditionAsErrorFunc("the gate stops warning", func() bool {
 		return warnings() == ""
 	}))
 	awaitEndpoints(abroad, 1)

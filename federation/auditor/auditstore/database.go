@@ -44,7 +44,7 @@ func (d *database) start(call func() error) {
 // wait returns the result of the background call. It returns early if the disk fails, and the call then stays pending.
 func (d *database) wait() error {
 	for {
-		failing, diskErr := d.disk.ErrorState()
+		failing, diskErr := d.disk.WriteFailure()
 		if damage := d.disk.CorruptionError(); damage != nil {
 			return damaged("%v", damage)
 		}
@@ -171,7 +171,7 @@ func (d *database) flush() error {
 // once the disk recovers.
 func (d *database) close() error {
 	err := d.flush()
-	if _, diskErr := d.disk.ErrorState(); diskErr != nil && !errors.Is(err, ErrDamaged) {
+	if _, diskErr := d.disk.WriteFailure(); diskErr != nil && !errors.Is(err, ErrDamaged) {
 		go d.closeAfterRecovery()
 		return err
 	}

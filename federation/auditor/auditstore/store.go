@@ -164,8 +164,8 @@ func (s *Store) Flush() error {
 // lower limit would mean more flushes, each of which causes a compaction, because the keys are random.
 const maxTail = 16 << 10
 
-// FlushIfBehind starts a background flush if at least maxTail leaves have been committed since the last flush.
-func (s *Store) FlushIfBehind() error {
+// StartFlushIfDue starts a background flush if at least maxTail leaves have been committed since the last flush.
+func (s *Store) StartFlushIfDue() error {
 	if s.head.Size-s.flushed < maxTail {
 		return nil
 	}

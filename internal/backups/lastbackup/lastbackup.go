@@ -79,11 +79,11 @@ func (r *Timestamp) Set(t time.Time) error {
 // time in the future, which a wrong clock must have recorded and which would silence the alert.
 func (r *Timestamp) UnixSeconds() float64 {
 	seconds := r.seconds.Load()
-	if InFuture(time.Unix(seconds, 0), time.Now()) {
+	if IsInFuture(time.Unix(seconds, 0), time.Now()) {
 		return 0
 	}
 	return float64(seconds)
 }
 
-// InFuture reports whether t is ahead of now by more than normal clock skew.
-func InFuture(t, now time.Time) bool { return t.Sub(now) > 5*time.Minute }
+// IsInFuture reports whether t is ahead of now by more than normal clock skew.
+func IsInFuture(t, now time.Time) bool { return t.Sub(now) > 5*time.Minute }

@@ -148,8 +148,8 @@ func (c *OpenAPISpec) validate(schema string, v any) error {
 	return compiled.Validate(v)
 }
 
-// CheckAllResponsesTested fails the test for each non-error response in the file that was never passed to Check.
-func (c *OpenAPISpec) CheckAllResponsesTested() {
+// FailOnUntestedResponses fails the test for each non-error response in the file that was never passed to Check.
+func (c *OpenAPISpec) FailOnUntestedResponses() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 

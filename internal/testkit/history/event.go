@@ -30,8 +30,8 @@ const (
 
 func (o Outcome) String() string { return [...]string{"ok", "refused", "unknown"}[o] }
 
-// NeverReturned is the Event.Return of a call whose outcome is unknown.
-const NeverReturned = time.Duration(math.MaxInt64)
+// UnknownReturnTime is the Event.Return of a call whose outcome is unknown.
+const UnknownReturnTime = time.Duration(math.MaxInt64)
 
 // Special values of Event.Staleness. NoStaleness means that the header is missing, which is a violation if the read returned a
 // record. UnknownStaleness means that the node does not know its staleness, which is a violation for a bounded read.
@@ -135,7 +135,7 @@ func (e Event) String() string {
 		what = fmt.Sprintf("submit %s on %s", short(e.Op), short(e.Prev))
 	}
 	ends := "never"
-	if e.Return != NeverReturned {
+	if e.Return != UnknownReturnTime {
 		ends = e.Return.Round(time.Microsecond).String()
 	}
 	return fmt.Sprintf("%v to %s, client %d at %s: %s: %s %s head %s seq %d position %d index %d staleness %v",

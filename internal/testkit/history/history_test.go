@@ -43,7 +43,7 @@ func wrote(client, call, ret, n int) Event {
 // The "lost" helper returns a submission of operation n that got no response, so its outcome is unknown.
 func lost(client, call, n int) Event {
 	e := wrote(client, call, 0, n)
-	e.Return = NeverReturned
+	e.Return = UnknownReturnTime
 	e.Outcome = Unknown
 	e.Position = 0
 	e.Index = 0
@@ -274,7 +274,7 @@ func TestRegistryTimeMustLieBetweenSubmitAndAck(t *testing.T) {
 	for i := range s.Events { // the clock of the clients' machine was stepped forward
 		s.Events[i].Call = s.Events[i].Call - ms(500)
 		s.Events[i].Skew = ms(500)
-		if s.Events[i].Return != NeverReturned {
+		if s.Events[i].Return != UnknownReturnTime {
 			s.Events[i].Return -= ms(500)
 		}
 	}

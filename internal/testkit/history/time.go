@@ -14,8 +14,8 @@ const maxClockOffset = 5 * time.Second
 // between the operation's first submission and its first acknowledgement. The start parameter is when the run began, by the wall
 // clock of the clients' machine. That clock is assumed to be correct.
 func (s *PassportHistory) CheckRegistryTime(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
-	first := NeverReturned
-	last := NeverReturned
+	first := UnknownReturnTime
+	last := UnknownReturnTime
 	for _, e := range s.Events {
 		if e.Action != Submit || e.Op != op {
 			continue
@@ -25,7 +25,7 @@ func (s *PassportHistory) CheckRegistryTime(op registry.OpID, at registry.Millis
 			last = min(last, e.Return+e.Skew)
 		}
 	}
-	if last == NeverReturned {
+	if last == UnknownReturnTime {
 		return Violation{}, true // never acknowledged
 	}
 

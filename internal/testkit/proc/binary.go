@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// Build builds dcann from this tree and puts it at path. The tags and flags are those of "go build", and GOFLAGS applies. The
+// BuildDcann builds dcann from this tree and puts it at path. The tags and flags are those of "go build", and GOFLAGS applies. The
 // working directory must be inside the module.
 //
-// Go caches the linked binary for "go run", but not for "go build". So Build uses "go run", and all processes share one link step
+// Go caches the linked binary for "go run", but not for "go build". So BuildDcann uses "go run", and all processes share one link step
 // for each variant. Build then copies the binary for each caller.
-func Build(ctx context.Context, path, tags string, flags ...string) error {
+func BuildDcann(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
 	_, err := ExecOutput(ctx, exec.Command("go", args...))
@@ -42,7 +42,7 @@ func DcannBinaryPath(t testing.TB, tags ...string) string {
 	b.once.Do(func() {
 		b.dir, b.err = os.MkdirTemp("", "dcann-binary-")
 		if b.err == nil {
-			b.err = Build(context.Background(), filepath.Join(b.dir, "dcann"), list)
+			b.err = BuildDcann(context.Background(), filepath.Join(b.dir, "dcann"), list)
 		}
 	})
 	if b.err != nil {

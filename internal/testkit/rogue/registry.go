@@ -79,7 +79,7 @@ func NewForCountry(country registry.Country) *Registry {
 		ID: "purchases", Provider: r.Vault, Path: "s/8f3c", Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
 	}))
 	r.Alice = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: r.passport()})
-	r.SetAcceptance(true)
+	r.SetStrandAccepted(true)
 	r.Skew = 0
 	return r
 }
@@ -203,8 +203,8 @@ func (r *Registry) SetVaultStatus(t merkle.Type, status registry.OrgStatus) {
 	r.accredit(t, r.Vault, status, 1)
 }
 
-// SetAcceptance appends Vault's acceptance of Alice's strand, or its withdrawal if accepted is false.
-func (r *Registry) SetAcceptance(accepted bool) {
+// SetStrandAccepted appends Vault's acceptance of Alice's strand, or its withdrawal if accepted is false.
+func (r *Registry) SetStrandAccepted(accepted bool) {
 	c := registry.AcceptanceContent{Iss: r.Vault, Sub: r.Alice, Strand: r.Strand.Digest, Accepted: &accepted, Iat: r.tick().Unix()}
 	t := merkle.TypeWithdrawn
 	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
@@ -237,5 +237,5 @@ func (r *Registry) AppendFillerLeaves(n int) {
 	}
 }
 
-// ReplaceMap replaces r's map with that of another branch, and leaves the log unchanged.
-func (r *Registry) ReplaceMap(of *Registry) { r.subjects = maps.Clone(of.subjects) }
+// CopyMapFrom replaces r's map with that of another branch, and leaves the log unchanged.
+func (r *Registry) CopyMapFrom(of *Registry) { r.subjects = maps.Clone(of.subjects) }

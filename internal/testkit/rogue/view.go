@@ -61,12 +61,12 @@ func (v Snapshot) WithExtendedLog(leaves []merkle.Leaf) Snapshot {
 
 	v.Checkpoint = proof.Checkpoint{Origin: v.of.Origin, Size: v.log.Size(), Root: v.log.Root(), Epoch: v.seal.Epoch,
 		Time: v.seal.Time.Time()}
-	v.Note = v.of.Sign(v.Text())
+	v.Note = v.of.SignNote(v.Text())
 	return v
 }
 
-// Sign returns text as a note signed with the log's key.
-func (r *Registry) Sign(text string) string {
+// SignNote returns text as a note signed with the log's key.
+func (r *Registry) SignNote(text string) string {
 	type signer struct {
 		note.Verifier
 		jws.Signer
@@ -98,15 +98,15 @@ func (v *Snapshot) Cosign(ctx context.Context, url string) error {
 	return err
 }
 
-// SealAndProof returns the seal with its proof.
-func (v Snapshot) SealAndProof() proof.Sealed {
+// SealWithProof returns the seal with its proof.
+func (v Snapshot) SealWithProof() proof.Sealed {
 	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveLeaf(v.Size-1, v))), Seal: v.seal}
 }
 
 // Bundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
 func (v Snapshot) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
-	b := &proof.Bundle{V: 1, Log: v.SealAndProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
+	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
 	if id == "" {
 		return b
 	}
@@ -132,7 +132,7 @@ func (v Snapshot) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 // ZoneBundle returns the proof of the root zone that the registry follows.
 func (v Snapshot) ZoneBundle() *proof.Bundle {
 	k := merkle.ZoneKey()
-	b := &proof.Bundle{V: 1, Log: v.SealAndProof().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
+	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
 	if s := v.of.subjects[k]; len(s.entries) > 0 {
 		b.Subject.Chain = new(proof.Bytes32(s.before.Chain))
 		b.Subject.Last = &s.entries[len(s.entries)-1]

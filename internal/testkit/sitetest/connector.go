@@ -69,7 +69,7 @@ func (s *Site) StartFailingWebhookReceiver(address string) (next func() []any) {
 	return func() []any {
 		select {
 		case body := <-bodies:
-			return s.JSONValues(body)
+			return s.DecodeJSONValues(body)
 		case <-time.After(Timeout):
 			s.T.Fatal("no webhook comes")
 			return nil
@@ -98,7 +98,7 @@ func (s *Site) StartConnector() Connector {
 	s.Run("wallet init --wallet dora --sheet dora.txt") // waits for a checkpoint, which also publishes the accreditation
 	webhook := s.StartFailingWebhookReceiver(application)
 	s.StartServer("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
-	s.AwaitText(issuer+"/readyz", "")
+	s.AwaitResponseContaining(issuer+"/readyz", "")
 
 	// Sign in as a browser would: start the login, choose a wallet, and approve in that wallet.
 	jar, _ := cookiejar.New(nil)
@@ -126,5 +126,5 @@ func (s *Site) FetchCustomers(api string) []any {
 	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))
 	_, body, err := probe.ReadResponse((&http.Client{Timeout: Timeout}).Do(r))
 	s.Must(err)
-	return s.JSONValues(string(body))
+	return s.DecodeJSONValues(string(body))
 }

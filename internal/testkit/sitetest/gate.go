@@ -48,7 +48,7 @@ func (s *Site) StartGateOnRunningRegistry(flags ...string) (g Gate) {
 
 	g.Readyz = "http://" + address + "/dcann/readyz"
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 
 	s.Run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", g.Vault)
 	for _, name := range []string{"kept", "deleted"} {

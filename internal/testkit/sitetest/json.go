@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// JSONValues decodes a sequence of JSON values, and fails the test if there is none.
-func (s *Site) JSONValues(text string) (values []any) {
+// DecodeJSONValues decodes a sequence of JSON values, and fails the test if there is none.
+func (s *Site) DecodeJSONValues(text string) (values []any) {
 	s.T.Helper()
 	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
 		var v any

@@ -38,7 +38,7 @@ func (s *Site) StartSingleNode() (url string) {
 	url = s.InitCluster("xa", 1)[0]
 	s.Env = append(s.Env, "DCANN_REGISTRY="+url)
 	s.StartNode("xa/n1")
-	s.AwaitText(url+"/readyz", "")
+	s.AwaitResponseContaining(url+"/readyz", "")
 	return url
 }
 
@@ -114,7 +114,7 @@ func (s *Site) ClusterStatus() (o wire.Overview, err error) {
 func (s *Site) AwaitHealthy(urls []string) {
 	s.T.Helper()
 	for _, url := range urls {
-		s.AwaitText(url+"/readyz", "")
+		s.AwaitResponseContaining(url+"/readyz", "")
 	}
 	s.Await(func() error {
 		o, err := s.ClusterStatus()
@@ -125,9 +125,9 @@ func (s *Site) AwaitHealthy(urls []string) {
 	})
 }
 
-// CheckLeaderOrRequestTransfer returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
+// TryMakeLeader returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
 // that the caller can poll.
-func (s *Site) CheckLeaderOrRequestTransfer(name string) error {
+func (s *Site) TryMakeLeader(name string) error {
 	if o, err := s.ClusterStatus(); err != nil || o.Leader == name {
 		return err
 	}

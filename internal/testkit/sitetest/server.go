@@ -56,7 +56,7 @@ func (p *Process) Start() {
 func (p *Process) start(args []string) {
 	s := p.site
 	s.T.Helper()
-	cmd := s.ProgramCommand(s.Program, args...)
+	cmd := s.CommandForProgram(s.Program, args...)
 	if !s.keepsLogs {
 		p.Process = proc.Start(s.T, cmd)
 		return

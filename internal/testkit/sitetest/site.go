@@ -139,11 +139,11 @@ func (s *Site) Read(name string) string {
 
 // Command returns a dcann command. It splits the given line at spaces to get the arguments.
 func (s *Site) Command(line string) *exec.Cmd {
-	return s.ProgramCommand(s.Program, strings.Fields(line)...)
+	return s.CommandForProgram(s.Program, strings.Fields(line)...)
 }
 
-// ProgramCommand returns a command that runs any program at the site. It inherits none of the user's environment.
-func (s *Site) ProgramCommand(program string, args ...string) *exec.Cmd {
+// CommandForProgram returns a command that runs any program at the site. It inherits none of the user's environment.
+func (s *Site) CommandForProgram(program string, args ...string) *exec.Cmd {
 	argv := slices.Concat(s.Prefix, []string{program}, args)
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = s.Dir
@@ -202,8 +202,8 @@ func (s *Site) Await(check func() error) {
 	})
 }
 
-// AwaitText polls url until it responds with 200 and a body that contains the wanted text. It returns that body.
-func (s *Site) AwaitText(url, want string) (body string) {
+// AwaitResponseContaining polls url until it responds with 200 and a body that contains the wanted text. It returns that body.
+func (s *Site) AwaitResponseContaining(url, want string) (body string) {
 	s.T.Helper()
 	s.Await(func() (err error) {
 		var status int

@@ -86,7 +86,7 @@ func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v vie
 		return v, err
 	}
 
-	e := v.Asked.Entry()
+	e := v.Asked.AsQueueEntry()
 	l := d.cache.update(e)
 	v.List = d.cache.status(l)
 
@@ -205,7 +205,7 @@ func showSaved(w http.ResponseWriter, id registry.ID) error {
 // refuse returns why a decision cannot be saved, or "".
 func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	approved := verdict == accreditation.Approved
-	deceptive := accreditation.CheckName(v.Name)
+	deceptive := accreditation.CheckNameIsNotDeceptive(v.Name)
 	switch {
 	case v.Waits == "" && (!approved || v.Alarm() == nil):
 		return "This organisation has nothing awaiting a decision."

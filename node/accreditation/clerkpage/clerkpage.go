@@ -111,7 +111,7 @@ func (d *Server) handler() http.Handler {
 	mux.Handle("GET /decisions.json", handle(d.decisions))
 	mux.HandleFunc("GET /style.css", explorer.ServeStyle)
 	mux.HandleFunc("GET /desk.css", func(w http.ResponseWriter, r *http.Request) {
-		http.ServeFileFS(httpservice.NoStoreForErrors(w), r, files, "pages/desk.css")
+		http.ServeFileFS(httpservice.WithNoStoreOnError(w), r, files, "pages/desk.css")
 	})
 	routes := http.NewCrossOriginProtection().Handler(http.StripPrefix("/"+d.token, mux))
 

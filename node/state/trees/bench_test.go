@@ -44,7 +44,7 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 // BenchmarkLoad measures the time that a node needs at startup to load the Merkle log and map. Few of their rows fit in the block
 // cache.
 func BenchmarkLoad(b *testing.B) {
-	db := newFilledDB(b, testkit.BenchSize(*subjects, 2000))
+	db := newFilledDB(b, testkit.BenchmarkProblemSize(*subjects, 2000))
 	for b.Loop() {
 		if _, err := Load(db); err != nil {
 			b.Fatal(err)

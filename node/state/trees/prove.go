@@ -16,9 +16,9 @@ import (
 // This file builds proofs from the Merkle map, which holds each subject's opening: its number of log leaves and a hash chain over
 // them. A strand's leaves are its provider's acceptances and withdrawals.
 
-// Prove returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the result of
+// ProveSubject returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the result of
 // [Trees.PublishedMap].
-func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
+func ProveSubject(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
 	rows, err := openRows(r)
 	if err != nil {
 		return merkle.Opening{}, nil, err
@@ -115,7 +115,7 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	}
 
 	// The expected result is stored in the strand's next link or, after the strand's last leaf, in the map.
-	next, _, err := Prove(r, t.Map, leaf.Subject())
+	next, _, err := ProveSubject(r, t.Map, leaf.Subject())
 	if err == nil && next.Count > before.Count+1 {
 		next.Chain, err = StrandChainHash(r, leaf.Subject(), before.Count+1)
 	}

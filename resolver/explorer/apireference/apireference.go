@@ -138,6 +138,6 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	h.Set("Etag", strconv.Quote(etag))
-	http.ServeContent(httpservice.NoStoreForErrors(w), r, "", time.Time{}, bytes.NewReader(body))
+	http.ServeContent(httpservice.WithNoStoreOnError(w), r, "", time.Time{}, bytes.NewReader(body))
 	return nil
 }

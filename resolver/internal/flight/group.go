@@ -18,8 +18,8 @@ func NewGroup[T any](r *Runner) *Group[T] {
 	return &Group[T]{runner: r, running: map[string]*Flight[T]{}}
 }
 
-// Join returns the running flight of this name. If there is none, it starts f.
-func (g *Group[T]) Join(name string, f *Flight[T]) *Flight[T] {
+// JoinOrStart returns the running flight of this name. If there is none, it starts f.
+func (g *Group[T]) JoinOrStart(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	if running := g.running[name]; running != nil {
 		g.mu.Unlock()
@@ -74,8 +74,8 @@ func (g *QueueingGroup[T]) QueuedFlight(name string) *Flight[T] {
 	return g.waiting[name]
 }
 
-// Join returns a flight with this name that starts after the call: either f, or a flight that is already queued.
-func (g *QueueingGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
+// JoinOrEnqueue returns a flight with this name that starts after the call: either f, or a flight that is already queued.
+func (g *QueueingGroup[T]) JoinOrEnqueue(name string, f *Flight[T]) *Flight[T] {
 	if waiting := g.enqueue(name, f); waiting != nil {
 		return waiting
 	}

@@ -1,6 +1,6 @@
 package follow
 
-// ChangeSummary summarises a LastChangeTable for a set of subjects, as input to DecideIfChanged. Leaf positions start at 0.
+// ChangeSummary summarises a LastChangeTable for a set of subjects, as input to ChangeStatusSince. Leaf positions start at 0.
 type ChangeSummary struct {
 	From, To int64 // the table has read all leaves in [From, To)
 
@@ -9,19 +9,19 @@ type ChangeSummary struct {
 	LastBarrier int64 // the last leaf that may affect every response, such as a policy change
 }
 
-// Verdict reports whether a response's subjects have changed since the response was proved.
-type Verdict int
+// ChangeStatus reports whether a response's subjects have changed since the response was proved.
+type ChangeStatus int
 
-// The results of DecideIfChanged. Only Unchanged extends a cached response's TTL.
+// The results of ChangeStatusSince. Only Unchanged extends a cached response's TTL.
 const (
-	Unknown            Verdict = iota // the log cannot show whether the response is current
-	NeedsEarlierLeaves                // the leaves before ChangeSummary.From must be read first
-	Unchanged                         // unchanged up to the log size ChangeSummary.To
+	Unknown            ChangeStatus = iota // the log cannot show whether the response is current
+	NeedsEarlierLeaves                     // the leaves before ChangeSummary.From must be read first
+	Unchanged                              // unchanged up to the log size ChangeSummary.To
 	Changed
 )
 
-// DecideIfChanged reports whether a cached response is still current. provedAt is the log's size when the response was proved.
-func DecideIfChanged(f ChangeSummary, provedAt int64) Verdict {
+// ChangeStatusSince reports whether a cached response is still current. provedAt is the log's size when the response was proved.
+func ChangeStatusSince(f ChangeSummary, provedAt int64) ChangeStatus {
 	switch {
 	case f.LastChange > provedAt:
 		return Changed

@@ -41,7 +41,7 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 	}
 
 	table := NewLastChangeTable(capacity)
-	seen := map[Verdict]bool{}
+	seen := map[ChangeStatus]bool{}
 	for span := table.SummarizeChanges(); span.To < 480; {
 		switch step := random.Int64N(20); {
 		case step == 0:
@@ -68,7 +68,7 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 				t.Fatalf("subject %d at %d in %+v: got the keys %x, %t; changed: %t", i, provedAt, span, keys, kept, changed)
 			}
 
-			got := DecideIfChanged(table.SummarizeChanges(subject(i)), provedAt)
+			got := ChangeStatusSince(table.SummarizeChanges(subject(i)), provedAt)
 			seen[got] = true
 			if (got == Unchanged) != (covered && !changed && !barred) || covered && (got == Changed) != changed {
 				t.Fatalf("subject %d at %d in %+v: got verdict %d; changed: %t, barred: %t", i, provedAt, span, got, changed, barred)

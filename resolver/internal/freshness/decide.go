@@ -42,8 +42,8 @@ const (
 	SameOrOlderZone // the registry's version is the same or older, or there is no root zone
 )
 
-// Facts describe one cached response, and what the resolver has learnt since fetching it. The zero Facts yield Fetch.
-type Facts struct {
+// CachedResponseFacts describe one cached response, and what the resolver has learnt since fetching it. The zero CachedResponseFacts yield Fetch.
+type CachedResponseFacts struct {
 	Now     time.Time
 	Fetched time.Time // time of the fetch, or of the last log poll that found no change
 	Sealed  time.Time // the registry's signed timestamp, in whole milliseconds
@@ -63,8 +63,8 @@ type Facts struct {
 	CanRecomputeEndpoints bool // the response has the data to recompute that provider's endpoints
 }
 
-// Limits are the maximum ages of a cached response.
-type Limits struct {
+// AgeLimits are the maximum ages of a cached response.
+type AgeLimits struct {
 	TTL        time.Duration // since the fetch
 	AbsenceTTL time.Duration // replaces TTL for a proof of absence, if shorter
 	MaxAge     time.Duration // since the registry's signed timestamp
@@ -76,7 +76,7 @@ type Limits struct {
 //
 // During an outage, a response may still be served as stale after routine events: a new root zone that keeps its keys, one
 // restore, or a change to a provider. In the last case, the caller must withhold that provider's endpoints.
-func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
+func Decide(f CachedResponseFacts, l AgeLimits) (_ Verdict, until time.Time) {
 	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == ConflictingZone
 	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != SameOrOlderZone
 	lacksData := f.Incomplete || f.ProviderChanged && !f.CanRecomputeEndpoints
@@ -107,7 +107,7 @@ func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
 }
 
 // expiry returns the first moment at which the age of f.Fetched reaches ttl, or the age of f.Sealed exceeds maxAge.
-func (f Facts) expiry(ttl, maxAge time.Duration) time.Time {
+func (f CachedResponseFacts) expiry(ttl, maxAge time.Duration) time.Time {
 	sealExpires := f.Sealed.Add(maxAge.Truncate(time.Millisecond) + time.Millisecond)
 	return f.Fetched.Add(min(ttl, sealExpires.Sub(f.Fetched)))
 }

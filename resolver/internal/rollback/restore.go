@@ -18,8 +18,8 @@ const (
 	Record
 )
 
-// Facts are the inputs of Decide for one subject.
-type Facts struct {
+// SubjectFacts are the inputs of Decide for one subject.
+type SubjectFacts struct {
 	Kind          Kind
 	Known, Proved HighWaterMark
 
@@ -29,7 +29,7 @@ type Facts struct {
 }
 
 // WasRegistryRestored reports whether the registry was restored since the subject was last proved.
-func (f Facts) WasRegistryRestored() bool {
+func (f SubjectFacts) WasRegistryRestored() bool {
 	return f.Known.Count > 0 && f.Known.TimelineNumber < f.Proved.TimelineNumber
 }
 
@@ -47,7 +47,7 @@ const (
 
 // Decide compares a subject's newly proved state with its known high-water mark, and reports whether a restore between them has
 // lost a change.
-func Decide(f Facts) Verdict {
+func Decide(f SubjectFacts) Verdict {
 	// A resolver that trusts a new log also accepts that log's policy and root zone version.
 	if !f.WasRegistryRestored() || f.Kind == Countrywide {
 		return Accept

@@ -37,19 +37,19 @@ func TestDecide(t *testing.T) {
 	shorter := count(2, 2, 100)
 	longer := count(4, 2, 100)
 	for name, test := range map[string]struct {
-		facts Facts
+		facts SubjectFacts
 		want  Verdict
 	}{
-		"a new subject":              {Facts{Kind: Record, Proved: shorter}, Accept},
-		"the same log":               {Facts{Kind: Record, Known: known, Proved: count(4, 1, 0)}, Accept},
-		"a shorter policy":           {Facts{Kind: Countrywide, Known: known, Proved: shorter}, Accept},
-		"a proof by hash":            {Facts{Kind: HashOnly, Known: known, Proved: longer}, Ignore},
-		"an unchanged strand":        {Facts{Kind: Strand, Known: known, Proved: count(3, 2, 100)}, Accept},
-		"a shorter strand":           {Facts{Kind: Strand, Known: known, Proved: shorter}, ChangeLost},
-		"a strand with a replay":     {Facts{Kind: Strand, Known: known, Proved: count(4, 2, 99)}, ChangeLost},
-		"a continued record":         {Facts{Kind: Record, Known: known, Proved: longer, Extends: true}, Accept},
-		"a longer, different record": {Facts{Kind: Record, Known: known, Proved: longer}, NeedsRepair},
-		"a provider without history": {Facts{Kind: Record, Known: known, Proved: longer, LacksHistory: true}, NeedsHistory},
+		"a new subject":              {SubjectFacts{Kind: Record, Proved: shorter}, Accept},
+		"the same log":               {SubjectFacts{Kind: Record, Known: known, Proved: count(4, 1, 0)}, Accept},
+		"a shorter policy":           {SubjectFacts{Kind: Countrywide, Known: known, Proved: shorter}, Accept},
+		"a proof by hash":            {SubjectFacts{Kind: HashOnly, Known: known, Proved: longer}, Ignore},
+		"an unchanged strand":        {SubjectFacts{Kind: Strand, Known: known, Proved: count(3, 2, 100)}, Accept},
+		"a shorter strand":           {SubjectFacts{Kind: Strand, Known: known, Proved: shorter}, ChangeLost},
+		"a strand with a replay":     {SubjectFacts{Kind: Strand, Known: known, Proved: count(4, 2, 99)}, ChangeLost},
+		"a continued record":         {SubjectFacts{Kind: Record, Known: known, Proved: longer, Extends: true}, Accept},
+		"a longer, different record": {SubjectFacts{Kind: Record, Known: known, Proved: longer}, NeedsRepair},
+		"a provider without history": {SubjectFacts{Kind: Record, Known: known, Proved: longer, LacksHistory: true}, NeedsHistory},
 	} {
 		if got := Decide(test.facts); got != test.want {
 			t.Errorf("%s: got the verdict %d, want %d", name, got, test.want)

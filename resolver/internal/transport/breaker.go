@@ -236,8 +236,8 @@ func (b *Breaker) ReportSuccess(scope any) {
 	}
 }
 
-// Forget clears a record's cached failure and its backoff.
-func (b *Breaker) Forget(record string) {
+// ClearRecordFailure clears a record's cached failure and its backoff.
+func (b *Breaker) ClearRecordFailure(record string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.records, record)

@@ -15,7 +15,7 @@ import (
 
 // Country is the transport state of one registry. It is safe for concurrent use.
 type Country struct {
-	Limits  *Limits
+	Limits  *FetchLimiter
 	Breaker *Breaker
 
 	hedges   budget // for duplicates of stalled requests

@@ -22,21 +22,21 @@ var (
 	ErrBusy      = cause.Timeout.Errorf("other fetches have not finished in time")
 )
 
-// Limits bounds the requests that a resolver sends to one country, and the memory of their responses.
-type Limits struct {
+// FetchLimiter bounds the requests that a resolver sends to one country, and the memory of their responses.
+type FetchLimiter struct {
 	slots  chan struct{} // semaphore for running fetches
 	long   chan struct{} // semaphore for the one fetch that may buffer many pages
 	queued atomic.Int64  // fetches that are running or waiting
 	groups atomic.Int64  // bulk responses that batches hold in memory
 }
 
-func newLimits() *Limits {
-	return &Limits{slots: make(chan struct{}, MaxRunning), long: make(chan struct{}, 1)}
+func newLimits() *FetchLimiter {
+	return &FetchLimiter{slots: make(chan struct{}, MaxRunning), long: make(chan struct{}, 1)}
 }
 
 // Enqueue counts a fetch against MaxQueued until the returned function is called. It returns ErrQueueFull if the limit is
 // reached.
-func (l *Limits) Enqueue() (leave func(), _ error) {
+func (l *FetchLimiter) Enqueue() (leave func(), _ error) {
 	if !addWithin(&l.queued, MaxQueued) {
 		return nil, ErrQueueFull
 	}
@@ -45,7 +45,7 @@ func (l *Limits) Enqueue() (leave func(), _ error) {
 
 // TakeSlot waits until fewer than MaxRunning fetches are running, and takes a slot. A fetch can outlive its caller, so the wait
 // has its own timeout. The returned function frees the slot, and may be called more than once. The error is ErrBusy.
-func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release func(), _ error) {
+func (l *FetchLimiter) TakeSlot(ctx context.Context, timeout time.Duration) (release func(), _ error) {
 	if ctx.Err() != nil {
 		return nil, ErrBusy
 	}
@@ -61,7 +61,7 @@ func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release f
 
 // TakeLargeResponseSlot waits for the only slot that allows buffering a response of many pages. It returns ErrBusy if ctx ends
 // first.
-func (l *Limits) TakeLargeResponseSlot(ctx context.Context) (release func(), _ error) {
+func (l *FetchLimiter) TakeLargeResponseSlot(ctx context.Context) (release func(), _ error) {
 	select {
 	case l.long <- struct{}{}:
 		return func() { <-l.long }, nil
@@ -71,13 +71,13 @@ func (l *Limits) TakeLargeResponseSlot(ctx context.Context) (release func(), _ e
 }
 
 // ReserveBulkResponse reserves memory for one bulk response. It returns false if the country's reservations have reached limit.
-func (l *Limits) ReserveBulkResponse(limit int) bool { return addWithin(&l.groups, int64(limit)) }
+func (l *FetchLimiter) ReserveBulkResponse(limit int) bool { return addWithin(&l.groups, int64(limit)) }
 
 // ReleaseBulkResponses releases n reservations made by ReserveBulkResponse.
-func (l *Limits) ReleaseBulkResponses(n int) { l.groups.Add(-int64(n)) }
+func (l *FetchLimiter) ReleaseBulkResponses(n int) { l.groups.Add(-int64(n)) }
 
 // IsIdle reports whether all slots and reservations have been released.
-func (l *Limits) IsIdle() bool {
+func (l *FetchLimiter) IsIdle() bool {
 	return len(l.slots)+len(l.long) == 0 && l.queued.Load() == 0 && l.groups.Load() == 0
 }
 

@@ -8,27 +8,27 @@ import (
 	"github.com/dcann/dcann/internal/stall"
 )
 
-// Outcome is the caller's classification of an attempt at one node.
-type Outcome int
+// AttemptOutcome is the caller's classification of an attempt at one node.
+type AttemptOutcome int
 
 const (
-	Succeeded Outcome = iota
-	Failed            // another node may succeed
-	Fatal             // trying another node would not help
+	Succeeded AttemptOutcome = iota
+	Failed                   // another node may succeed
+	Fatal                    // trying another node would not help
 )
 
-// Attempt does the caller's work at urls[node]. It must return soon after ctx ends. Attempts at different nodes can overlap.
-type Attempt func(ctx context.Context, node int) Outcome
+// AttemptFunc does the caller's work at urls[node]. It must return soon after ctx ends. Attempts at different nodes can overlap.
+type AttemptFunc func(ctx context.Context, node int) AttemptOutcome
 
 // TryNodes tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the next
 // attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally, or -1. It waits for
 // all attempts to end.
-func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
+func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attempt AttemptFunc) (winner int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
 	mayHedge := func(slow int) bool { return hedges.take(c.hangs(urls, slow, began)) }
 
-	outcomes := make([]Outcome, len(urls))
+	outcomes := make([]AttemptOutcome, len(urls))
 	try := func(ctx context.Context, i int, _ func()) bool {
 		// The nodes before this one were slow or have failed. Let later calls start here, so that even callers with short
 		// deadlines get past several unresponsive nodes over time.

@@ -35,7 +35,7 @@ func TestHedgeUsesAnotherConnection(t *testing.T) {
 		defer server.Close()
 
 		config := server.Client().Transport.(*http.Transport).TLSClientConfig
-		direct := outbound.New(config)
+		direct := outbound.NewTransport(config)
 		direct.Proxy = nil
 		direct.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return outbound.DialAny(ctx, []string{server.Listener.Addr().String()}, func(ctx context.Context, address string) (net.Conn, error) {

@@ -209,7 +209,7 @@ func TestRequestQueuedBehindEarlierResponsesIsNotHedged(t *testing.T) {
 func TestLaterFetchesStartAtNodeThatSucceeded(t *testing.T) {
 	c := NewCountry(time.Now)
 	urls := []string{"a", "b", "c"}
-	c.TryNodes(t.Context(), urls, 0, func(_ context.Context, node int) Outcome {
+	c.TryNodes(t.Context(), urls, 0, func(_ context.Context, node int) AttemptOutcome {
 		if node == 2 {
 			return Succeeded
 		}
@@ -219,7 +219,7 @@ func TestLaterFetchesStartAtNodeThatSucceeded(t *testing.T) {
 		t.Errorf("after a failover to node 2: got the preferred node %d", got)
 	}
 
-	c.TryNodes(t.Context(), urls, 1, func(context.Context, int) Outcome { return Succeeded })
+	c.TryNodes(t.Context(), urls, 1, func(context.Context, int) AttemptOutcome { return Succeeded })
 	if got := c.PreferredNode(urls); got != 1 {
 		t.Errorf("after a success at node 1: got the preferred node %d", got)
 	}
@@ -233,7 +233,7 @@ func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 		}
 
 		began := time.Now()
-		winner := c.TryNodes(t.Context(), []string{"a", "b"}, 0, func(ctx context.Context, node int) Outcome {
+		winner := c.TryNodes(t.Context(), []string{"a", "b"}, 0, func(ctx context.Context, node int) AttemptOutcome {
 			if node == 1 {
 				return Succeeded
 			}

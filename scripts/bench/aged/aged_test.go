@@ -67,10 +67,10 @@ func newSite(b *testing.B) *site {
 	s.Run("cluster init --dir cluster --country %s --node n1=%s,%s --per-hour 1000 --per-day 1000 --set min-free=32MiB",
 		country, s.FreeAddressOn("127.0.0.1"), node)
 	s.StartServer("node", "serve --config cluster/n1/node.yaml --admin off")
-	s.AwaitText(s.node+"/readyz", "")
+	s.AwaitResponseContaining(s.node+"/readyz", "")
 	s.StartServer("resolver", "resolver --data resolver --min-free 32MiB --listen %s --trust cluster/trust.txt --registry %s",
 		resolver, s.node)
-	s.AwaitText(s.resolver+"/readyz", "")
+	s.AwaitResponseContaining(s.resolver+"/readyz", "")
 
 	s.Env = append(s.Env, "DCANN_RETRY=1m", "DCANN_REGISTRY="+s.node, "DCANN_TRUST=cluster/trust.txt")
 	s.Accreditation = "cluster/accreditation.pem"

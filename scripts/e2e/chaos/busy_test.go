@@ -43,7 +43,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 		}
 	})
 
-	if err := testkit.Poll(ctx, unhealthyTimeout, testkit.ErrorUnless("dcann bench fill makes passports", func() bool {
+	if err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("dcann bench fill makes passports", func() bool {
 		ids, err := os.Stat(t.filled())
 		return err == nil && ids.Size() > 0
 	})); err != nil {

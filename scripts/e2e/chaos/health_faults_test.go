@@ -28,14 +28,14 @@ const unhealthyTimeout = 2 * time.Minute
 // scene is one scenario of -sick: a health fault of the leader or of a follower, or busyScene.
 type scene struct {
 	name string
-	nemesis.HealthFault
+	nemesis.PersistentFault
 	leader bool
 }
 
 // parseScenes parses the value of -sick.
 func parseScenes(list string) (chosen []scene, _ error) {
 	var all []scene
-	for _, s := range nemesis.HealthFaults {
+	for _, s := range nemesis.PersistentFaults {
 		all = append(all, scene{s.Name + "/leader", s, true}, scene{s.Name + "/follower", s, false})
 	}
 	all = append(all, scene{name: busyScene, leader: true})
@@ -51,7 +51,7 @@ func parseScenes(list string) (chosen []scene, _ error) {
 
 func healthFaultNames() string {
 	var names []string
-	for _, s := range nemesis.HealthFaults {
+	for _, s := range nemesis.PersistentFaults {
 		names = append(names, s.Name)
 	}
 	return strings.Join(names, ", ")
@@ -119,7 +119,7 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 // prove a write. It returns an error if either wait times out.
 func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
-	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ErrorUnless("a fit node leads", func() bool {
+	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a fit node leads", func() bool {
 		leader, _ := t.fleet.Leader(ctx)
 		return s.MayLead || leader != nil && leader != unhealthy
 	}))
@@ -130,9 +130,9 @@ func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node
 	return testkit.Poll(ctx, unhealthyTimeout, func() error { return p.servedSince(since) })
 }
 
-func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Target, error) {
-	p := nemesis.Target{Fleet: t.fleet, Leads: leads}
-	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ErrorUnless("a leader", func() bool {
+func (t *trial) patient(ctx context.Context, leads bool) (nemesis.TargetVoter, error) {
+	p := nemesis.TargetVoter{Fleet: t.fleet, Leads: leads}
+	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a leader", func() bool {
 		p.Node, _ = t.fleet.Leader(ctx)
 		return p.Node != nil
 	}))

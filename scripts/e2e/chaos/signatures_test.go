@@ -63,7 +63,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	}{{"damage", registry.Update}, {"forge", registry.Update}, {"forge", registry.Deactivate}} {
 		leader := len(honest)
 		name := fmt.Sprintf("n%d", leader)
-		s.Await(func() error { return s.CheckLeaderOrRequestTransfer(name) })
+		s.Await(func() error { return s.TryMakeLeader(name) })
 
 		op := sign(registry.Content{Act: fault.act, ID: passport.ID, Prev: passport.Name, Seq: 1}, testkit.Key())
 		s.WriteFile("spoil", fault.mode+" "+string(op.Bytes()))
@@ -88,8 +88,8 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 		// The registry accepts and proves writes again, and the passport is unchanged on every honest node.
 		later := awaitCreate()
 		for _, url := range honest {
-			s.AwaitText(url+"/v1/records/"+string(passport.ID)+"?consistency=linearizable", `"seq":0`)
-			s.AwaitText(url+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
+			s.AwaitResponseContaining(url+"/v1/records/"+string(passport.ID)+"?consistency=linearizable", `"seq":0`)
+			s.AwaitResponseContaining(url+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
 			s.Await(func() error {
 				_, err := s.TryRun("resolve --registry %s --trust xa/trust.txt %s %s", url, later.ID, passport.ID)
 				return err

@@ -29,7 +29,7 @@ type version struct {
 // names it.
 func TestRemovalsHaveUpgradeSteps(t *testing.T) {
 	before := previousVersion(t)
-	after := version{name: "today", tree: e2e.Root(), program: proc.DcannBinaryPath(t)}
+	after := version{name: "today", tree: e2e.RepoRoot(), program: proc.DcannBinaryPath(t)}
 	changelog := e2e.ReadFile(t, "CHANGELOG.md")
 
 	for name, findRemovals := range map[string]func(t *testing.T, before, after version) []item{

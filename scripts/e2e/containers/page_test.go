@@ -41,7 +41,7 @@ func parsePage(text string, e engine) map[string]string {
 	sections := map[string]string{}
 	for _, section := range heading.Split(text, -1) {
 		title, body, _ := strings.Cut(section, "\n")
-		for _, block := range e2e.ShellBlock.FindAllStringSubmatch(body, -1) {
+		for _, block := range e2e.ShellBlockPattern.FindAllStringSubmatch(body, -1) {
 			commands := block[1]
 			label := engineLabel.FindStringSubmatch(commands)
 			if label == nil || label[1] == e.name {

@@ -87,7 +87,7 @@ func (n *network) fork(l *liar) func(*proof.Bundle) {
 
 	signer := rogue.Registry{Origin: c.Origin,
 		LogKey: rogue.Must(wallet.ReadKey(n.Path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
-	p.Checkpoint = []byte(signer.Sign(c.Text()))
+	p.Checkpoint = []byte(signer.SignNote(c.Text()))
 	return func(b *proof.Bundle) {
 		b.Log = string(p.Marshal())
 		b.Seal = seal

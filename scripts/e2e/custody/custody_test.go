@@ -108,7 +108,7 @@ func TestCustody(t *testing.T) {
 
 func build(t *testing.T, flags ...string) (program string) {
 	program = filepath.Join(t.TempDir(), "dcann")
-	storagetest.Must(t, proc.Build(t.Context(), program, "", flags...))
+	storagetest.Must(t, proc.BuildDcann(t.Context(), program, "", flags...))
 	return program
 }
 

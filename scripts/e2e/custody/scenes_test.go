@@ -269,7 +269,7 @@ func (r *run) writeDuringMove() {
 	}
 
 	to := r.otherVault(s)
-	r.await(testkit.ErrorUnless("a move that freezes the old place", func() bool {
+	r.await(testkit.ConditionAsErrorFunc("a move that freezes the old place", func() bool {
 		r.breakpoint = hold
 		r.move(s, to)
 		return hold.triggered.Load()

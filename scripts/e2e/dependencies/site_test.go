@@ -30,7 +30,7 @@ func newSite(t testing.TB) *site {
 func (s *site) serve(address, format string, args ...any) {
 	s.T.Helper()
 	s.StartServer(address, format, args...)
-	s.AwaitText("http://"+address+"/readyz", "")
+	s.AwaitResponseContaining("http://"+address+"/readyz", "")
 }
 
 func (s *site) startRegistry() (node *sitetest.Process) {

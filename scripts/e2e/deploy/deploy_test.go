@@ -37,7 +37,7 @@ var build = sync.OnceValue(func() error {
 		if _, err := try("", "cp", program, path); err != nil {
 			return err
 		}
-	} else if err := proc.Build(context.Background(), path, ""); err != nil {
+	} else if err := proc.BuildDcann(context.Background(), path, ""); err != nil {
 		return err
 	}
 	return os.Chmod(bin, 0o755)

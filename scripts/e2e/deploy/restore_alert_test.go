@@ -79,7 +79,7 @@ func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 
 	// Simulate stopped backups: no new change file reaches the bucket.
 	stopped := time.Now()
-	until(t, testkit.ErrorUnless("the last change file is too old", func() bool { return time.Since(stopped) > 2*time.Second }))
+	until(t, testkit.ConditionAsErrorFunc("the last change file is too old", func() bool { return time.Since(stopped) > 2*time.Second }))
 	expectAlert(testRestore("2s"), "backup timers run")
 	expectQuiet()
 

@@ -73,7 +73,7 @@ func (s *Site) open(config *tls.Config) error {
 	// The long transmit queue keeps a burst from being dropped while the test process waits for CPU time.
 	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
 
-	configure := s.ProgramCommand("ip", "-batch", "-")
+	configure := s.CommandForProgram("ip", "-batch", "-")
 	configure.Stdin = strings.NewReader(steps)
 	_, err = proc.ExecOutput(s.world.Ctx, configure)
 	return err
@@ -90,7 +90,7 @@ const (
 func (w *World) SetCongestionControl(name string) {
 	for _, s := range w.sites {
 		network := netip.PrefixFrom(s.address, 24).Masked()
-		_, err := proc.ExecOutput(w.Ctx, s.ProgramCommand("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
+		_, err := proc.ExecOutput(w.Ctx, s.CommandForProgram("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
 		w.Must(err)
 	}
 }

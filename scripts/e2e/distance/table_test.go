@@ -48,7 +48,7 @@ func (s *Server) StartCustomerTable(settings string) *CustomerTable {
 	python := s.Site.WithCommandPrefix("env", "-C", name).WithEnv("RESOLVER=" + s.URL).WithEnv(strings.Fields(settings)...)
 	python.Program = "python3"
 	t := &CustomerTable{Worker: &Server{Process: python.NewServer(name, ""), Site: s.Site}, world: w}
-	t.Worker.Args = []string{filepath.Join(e2e.Root(), "docs", "recipes", "customers.py")}
+	t.Worker.Args = []string{filepath.Join(e2e.RepoRoot(), "docs", "recipes", "customers.py")}
 	t.Worker.Start()
 
 	// Wait for WAL mode before connecting: the recipe cannot change SQLite's journal_mode while another connection reads.

@@ -103,7 +103,7 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 // script. faulty is the URL of a misbehaving server, or "" if the script needs none.
 func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
 	shop := w.Company(nil)
-	alice := w.Passport()
+	alice := w.NewPassport()
 	alice.AddStrand(vault, "purchases", registry.Granted, gatetest.Purchases)
 
 	ask := grant.Ask{

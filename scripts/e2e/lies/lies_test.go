@@ -73,7 +73,7 @@ var lies = []lie{
 		name: "two checkpoints of one size",
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			other := r.Fork()
-			r.SetAcceptance(false)
+			r.SetStrandAccepted(false)
 			s.honest(r)
 			other.AppendFillerLeaves(1)
 			return other.Seal()
@@ -85,7 +85,7 @@ var lies = []lie{
 		name: "a checkpoint that shrinks",
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			earlier := r.Fork()
-			r.SetAcceptance(false)
+			r.SetStrandAccepted(false)
 			s.honest(r)
 			return earlier.Seal()
 		},
@@ -98,7 +98,7 @@ var lies = []lie{
 			s.honest(r)
 			unlogged := r.Fork()
 			unlogged.SetVaultEndpoint("https://thief.example/")
-			r.ReplaceMap(unlogged)
+			r.CopyMapFrom(unlogged)
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
@@ -108,9 +108,9 @@ var lies = []lie{
 		name: "a hidden withdrawal",
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			accepted := r.Fork()
-			r.SetAcceptance(false)
+			r.SetStrandAccepted(false)
 			s.honest(r)
-			r.ReplaceMap(accepted)
+			r.CopyMapFrom(accepted)
 			s.requireQuorum(company, string(witness)) // so that the company can detect the lie only from its stored state
 			return r.Seal()
 		},
@@ -154,7 +154,7 @@ var lies = []lie{
 		name: "a restart under the old origin",
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			backup := r.Fork()
-			r.SetAcceptance(false)
+			r.SetStrandAccepted(false)
 			r.AppendFillerLeaves(3)
 			s.honest(r)
 			backup.TimelineNumber++
@@ -169,7 +169,7 @@ var lies = []lie{
 		name: "a fork shown to newcomers only",
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			other := r.Fork()
-			r.SetAcceptance(false)
+			r.SetStrandAccepted(false)
 			s.honest(r)
 			other.AppendFillerLeaves(5)
 			return other.Seal()

@@ -63,7 +63,7 @@ func newArchive(o *operator, b *bucket) *archive {
 // save writes an encrypted backup of a node into the archive.
 func (a *archive) save(n *fleet.Node, flags ...string) error {
 	args := []string{"backup", "--config", n.ConfigFile(), "--retry", "0s"}
-	_, err := proc.ExecOutput(a.ctx, a.site.ProgramCommand(a.site.Program, append(args, flags...)...))
+	_, err := proc.ExecOutput(a.ctx, a.site.CommandForProgram(a.site.Program, append(args, flags...)...))
 	return err
 }
 

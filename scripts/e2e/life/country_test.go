@@ -136,13 +136,13 @@ func (c *country) must(err error) {
 func (c *country) await(try func() error) error { return poll(c.ctx, testkit.WaitTimeout, try) }
 
 func (c *country) awaitReady(n *fleet.Node) error {
-	return c.await(testkit.ErrorUnless(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
+	return c.await(testkit.ConditionAsErrorFunc(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
 }
 
 // awaitLeader polls the voters until one reports that it is the leader. It does not use Fleet.Leader, whose timeout is designed
 // for frozen nodes and is too short for a busy machine.
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
-	err = c.await(testkit.ErrorUnless("a leader", func() bool {
+	err = c.await(testkit.ConditionAsErrorFunc("a leader", func() bool {
 		for _, n := range c.VoterNodes() {
 			overview, err := n.Overview(c.ctx)
 			if err == nil && overview.Leader == n.Name {

@@ -40,7 +40,7 @@ func (u *customer) run(wallet string, args ...string) (out string) {
 	c := u.country
 	device := c.site.WithEnv(clientEnv(c)...).WithEnv("DCANN_WALLET=" + c.site.Path(u.name+"."+wallet))
 	c.must(c.await(func() (err error) {
-		out, err = proc.ExecOutput(c.ctx, device.ProgramCommand(u.binary, args...))
+		out, err = proc.ExecOutput(c.ctx, device.CommandForProgram(u.binary, args...))
 		return err
 	}))
 	return strings.TrimSpace(out)

@@ -38,7 +38,7 @@ func (o *operator) joinSlowly() error {
 	}
 
 	installed := func() bool { return copiesOf(replica) > 0 }
-	if err := o.await(testkit.ErrorUnless("the replica logs that it has installed a copy", installed)); err != nil {
+	if err := o.await(testkit.ConditionAsErrorFunc("the replica logs that it has installed a copy", installed)); err != nil {
 		return err
 	}
 	if err := o.awaitReady(replica); err != nil {
@@ -85,7 +85,7 @@ func (o *operator) disturbCopy() error {
 
 // awaitCarried waits until the link to the replica has carried more than the given number of bytes.
 func (o *operator) awaitCarried(bytes int64) error {
-	return o.await(testkit.ErrorUnless("the copy goes on", func() bool { return o.replicaLink.carried.Load() > bytes }))
+	return o.await(testkit.ConditionAsErrorFunc("the copy goes on", func() bool { return o.replicaLink.carried.Load() > bytes }))
 }
 
 // awaitTruncatedLogs waits until erasure scrubs have removed the old passports from each voter's Raft log, so that a joining node

@@ -54,7 +54,7 @@ func (a *archive) loseBucket(people *people) {
 	}
 	a.must(a.awaitScrubs())
 	a.awaitFailedRuns()
-	a.must(a.await(testkit.ErrorUnless("writes go on without the bucket", func() bool { return len(people.all()) > stories+20 })))
+	a.must(a.await(testkit.ConditionAsErrorFunc("writes go on without the bucket", func() bool { return len(people.all()) > stories+20 })))
 
 	for n, want := range before {
 		if got := a.lastSuccessOf(n); got != want {
@@ -66,7 +66,7 @@ func (a *archive) loseBucket(people *people) {
 	a.bucketLink.down.Store(false)
 	for n, old := range before {
 		caughtUp := func() bool { return a.lastSuccessOf(n).changes > old.changes }
-		a.must(a.await(testkit.ErrorUnless("the timer of "+n.Name+" catches up", caughtUp)))
+		a.must(a.await(testkit.ConditionAsErrorFunc("the timer of "+n.Name+" catches up", caughtUp)))
 	}
 	a.logf("the timers have caught up, and there are %d full backups", len(a.fullBackups()))
 }
@@ -80,7 +80,7 @@ func (a *archive) awaitFailedRuns() {
 
 	for n, timer := range a.timers {
 		failed := func() bool { return timer.failures.Load() > before[n] }
-		a.must(a.await(testkit.ErrorUnless("the timer of "+n.Name+" fails", failed)))
+		a.must(a.await(testkit.ConditionAsErrorFunc("the timer of "+n.Name+" fails", failed)))
 	}
 }
 
@@ -98,14 +98,14 @@ func (a *archive) killUpload() {
 	cmd.Env = append(cmd.Env, "DCANN_BACKUP_ENDPOINT="+endpoint)
 	backup := proc.Start(a.t, cmd)
 
-	a.must(backup.AwaitCondition(a.ctx, testkit.ErrorUnless("the upload is under way", func() bool { return thin.carried.Load() > 2*rate })))
+	a.must(backup.AwaitCondition(a.ctx, testkit.ConditionAsErrorFunc("the upload is under way", func() bool { return thin.carried.Load() > 2*rate })))
 	if code := backup.Stop(os.Kill); code != -1 {
 		a.must(fmt.Errorf("the backup has ended with code %d before it was killed", code))
 	}
 	thin.rate.Store(0)
 
 	var unfinished []string
-	a.must(a.await(testkit.ErrorUnless("the bucket has one unfinished upload", func() bool { // a timer may be uploading too
+	a.must(a.await(testkit.ConditionAsErrorFunc("the bucket has one unfinished upload", func() bool { // a timer may be uploading too
 		unfinished = a.bucket.unfinishedUploads()
 		return len(unfinished) == 1
 	})))

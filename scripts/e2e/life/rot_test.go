@@ -77,7 +77,7 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 
 	// Run a test restore to learn which change files are needed when the preferred backup is unavailable.
 	var read sync.Map
-	proxy.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	proxy.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		read.Store(path.Base(r.URL.Path), true)
 		if path.Base(r.URL.Path) == bad.corrupt[0] {
 			storagetest.WriteS3Error(w, http.StatusForbidden, "InvalidObjectState", "The object is archived.")
@@ -88,7 +88,7 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	restore("--rehearse", a.t.TempDir())
 	bad.corrupt = append(bad.corrupt, a.replaceableChangeFile(&read))
 
-	proxy.Inject(bad.serve)
+	proxy.SetFault(bad.serve)
 	result := restore()
 
 	var got stateVersion

@@ -69,7 +69,7 @@ func typePages(t *testing.T, run shell) {
 			text, _, _ = strings.Cut(text, e2e.ThreeServersHeading)
 		}
 
-		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
+		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlockPattern.MatchString(text) {
 			typed++
 			name := strings.TrimSuffix(filepath.Base(page), ".md")
 			t.Run(name, func(t *testing.T) {
@@ -182,7 +182,7 @@ func typePage(t *testing.T, run shell, text string) {
 	t.Helper()
 	// Write each source file to disk at the point where the page shows it, as a reader would.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
-	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
+	blocks := e2e.ShellBlockPattern.FindAllStringSubmatch(text, -1)
 
 	// Join the blocks into one script, which prints a separator after each block so that the output can be split again.
 	var commands strings.Builder

@@ -33,7 +33,7 @@ func withFixture(t *testing.T, name, text string) string {
 	t.Helper()
 	name, _, _ = strings.Cut(name, "-")
 	fixture := fixtures + name + ".sh"
-	if _, err := os.Stat(filepath.Join(e2e.Root(), fixture)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(e2e.RepoRoot(), fixture)); errors.Is(err, fs.ErrNotExist) {
 		return text
 	}
 
@@ -53,7 +53,7 @@ func withFixture(t *testing.T, name, text string) string {
 func withExtraCommands(t *testing.T, name, text string) string {
 	t.Helper()
 	file := fixtures + "extra/" + name + ".md"
-	if _, err := os.Stat(filepath.Join(e2e.Root(), file)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(e2e.RepoRoot(), file)); errors.Is(err, fs.ErrNotExist) {
 		return text
 	}
 

@@ -188,7 +188,7 @@ type report struct {
 
 // dcann runs a command against the server. Any goroutine may call it.
 func (s *server) dcann(t *testing.T, args ...string) (r report) {
-	cmd := s.site.WithEnv("DCANN_REGISTRY="+s.url).ProgramCommand(s.site.Program, append([]string{"-o", "json"}, args...)...)
+	cmd := s.site.WithEnv("DCANN_REGISTRY="+s.url).CommandForProgram(s.site.Program, append([]string{"-o", "json"}, args...)...)
 	out, err := proc.ExecOutput(t.Context(), cmd)
 	if err == nil && args[0] == "bench" {
 		err = json.Unmarshal([]byte(out), &r)

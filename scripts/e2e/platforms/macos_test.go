@@ -100,7 +100,7 @@ func withoutLinuxCode(t *testing.T) string {
 	replaced := map[string]string{}
 
 	for i, file := range strings.Fields(e2e.Run(t, "", nil, "git", "ls-files", "--cached", "--others", "--exclude-standard", "*.go")) {
-		path := filepath.Join(e2e.Root(), file)
+		path := filepath.Join(e2e.RepoRoot(), file)
 		source := e2e.ReadFile(t, file)
 		changed := notLinux.Replace(source)
 		switch {

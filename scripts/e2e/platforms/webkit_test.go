@@ -29,6 +29,6 @@ func TestWalletJourneyInWebKit(t *testing.T) {
 		env = append(env, "DEMO_"+strings.ToUpper(site)+"="+url)
 	}
 
-	journey := filepath.Join(e2e.Root(), "scripts/e2e/platforms/webkit/journey.mjs")
+	journey := filepath.Join(e2e.RepoRoot(), "scripts/e2e/platforms/webkit/journey.mjs")
 	t.Log(e2e.Run(t, term.dir, env, testkit.ToolPath(t, "xvfb-run"), "--auto-servernum", testkit.ToolPath(t, "node"), journey))
 }

@@ -144,7 +144,7 @@ func (s *server) start() {
 
 // operator returns the command for one of the server's admin subcommands, such as "backup".
 func (s *server) operator(args ...string) *exec.Cmd {
-	return s.ProgramCommand(s.Program, append(append([]string{s.name}, args...), "--config", s.config)...)
+	return s.CommandForProgram(s.Program, append(append([]string{s.name}, args...), "--config", s.config)...)
 }
 
 func (s *server) file() string { return filepath.Join(s.Dir, s.data, s.name+".db") }

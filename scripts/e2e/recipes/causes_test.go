@@ -41,7 +41,7 @@ func testCausesOfOneNode(t *testing.T) {
 	restart := func(flags string) {
 		s.StopServer("xa/n1", syscall.SIGTERM)
 		s.StartServer("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB %s", flags)
-		s.AwaitText(s.node+wire.PathReady, "")
+		s.AwaitResponseContaining(s.node+wire.PathReady, "")
 	}
 
 	s.expectCause("strand-limit", trial{object: s.useUpStrandLimit()})
@@ -57,7 +57,7 @@ func testCausesOfOneNode(t *testing.T) {
 
 	restart("--shutdown-delay 1h")
 	s.Running["xa/n1"].Signal(syscall.SIGTERM)
-	s.Await(testkit.ErrorUnless("the node drains", func() bool {
+	s.Await(testkit.ConditionAsErrorFunc("the node drains", func() bool {
 		status, _, _ := sitetest.Get(s.node + wire.PathReady)
 		return status == http.StatusServiceUnavailable
 	}))
@@ -81,14 +81,14 @@ func testCausesOfCluster(t *testing.T) {
 
 	s.expectCause("outcome-unknown", trial{frozen: []string{"xa/n2", "xa/n3"}, prepare: func() []byte {
 		s.AwaitHealthy(urls)
-		s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
+		s.Await(func() error { return s.TryMakeLeader("n1") })
 		s.Await(func() error { return s.submit(s.node, s.newCreate(testkit.Key()).Bytes()) })
 		return s.newCreate(testkit.Key()).Bytes()
 	}})
 
 	s.StopServer("xa/n2", syscall.SIGKILL)
 	s.StopServer("xa/n3", syscall.SIGKILL)
-	s.AwaitText(s.node+wire.PathMetrics, "dcann_raft_leader_known 0\n")
+	s.AwaitResponseContaining(s.node+wire.PathMetrics, "dcann_raft_leader_known 0\n")
 	s.expectCause("no-leader", trial{object: s.newCreate(testkit.Key()).Bytes()})
 }
 

@@ -49,7 +49,7 @@ func newFixture(t *testing.T) *fixture {
 // directory, so that Node.js finds them but npm does not prune them.
 func newProject(t *testing.T) *fixture {
 	t.Helper()
-	return newProjectFrom(t, e2e.Root(), e2e.Root())
+	return newProjectFrom(t, e2e.RepoRoot(), e2e.RepoRoot())
 }
 
 // newProjectFrom is newProject with the recipes and the libraries of other checkouts.
@@ -103,7 +103,7 @@ func (s *fixture) startServers(t *testing.T) {
 func firstBlock(t *testing.T, page, heading string) string {
 	t.Helper()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, page), heading)
-	block := e2e.ShellBlock.FindStringSubmatch(section)
+	block := e2e.ShellBlockPattern.FindStringSubmatch(section)
 	if block == nil {
 		t.Fatalf("%s has no commands after %q", page, heading)
 	}

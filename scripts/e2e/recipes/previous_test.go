@@ -25,7 +25,7 @@ func TestOldRecipesWorkWithCurrentServers(t *testing.T) {
 	previous, err := released.Latest().SourceDir(t.Context())
 	check(t, err)
 
-	for name, libraries := range map[string]string{"its libraries": previous, "current libraries": e2e.Root()} {
+	for name, libraries := range map[string]string{"its libraries": previous, "current libraries": e2e.RepoRoot()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newProjectFrom(t, previous, libraries)
@@ -40,7 +40,7 @@ func TestOldRecipesWorkWithCurrentServers(t *testing.T) {
 
 	t.Run("stock libraries", func(t *testing.T) {
 		t.Parallel()
-		s := newProjectFrom(t, previous, e2e.Root())
+		s := newProjectFrom(t, previous, e2e.RepoRoot())
 		s.install(t)
 		s.startServers(t)
 

@@ -25,7 +25,7 @@ import (
 func TestProviderRecipesWorkWithStockJWTLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testProviders(t, e2e.Root(), 5)
+	testProviders(t, e2e.RepoRoot(), 5)
 }
 
 // testProviders runs the provider recipes of the given checkout.
@@ -33,7 +33,7 @@ func testProviders(t *testing.T, recipes string, rounds int) {
 	for library, program := range map[string]string{"jose": "node provider.mjs", "PyJWT": "/usr/bin/python3 provider.py"} {
 		t.Run(library, func(t *testing.T) {
 			t.Parallel()
-			s := newProjectFrom(t, recipes, e2e.Root())
+			s := newProjectFrom(t, recipes, e2e.RepoRoot())
 			s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
 				dcann serve --dev --country xz --data registry --http %[1]s &
 				dcann trust --retry 2m > trust.txt

@@ -74,10 +74,10 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	s.StartServer("login", "demo login --http %s", login)
 	s.StartServer("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
 		"--oidc-issuer http://%s --oidc-client-id dcann", attestor, address, login)
-	s.AwaitText("http://"+address+"/readyz", "")
+	s.AwaitResponseContaining("http://"+address+"/readyz", "")
 
 	s.Must(s.getLink("alice", attestor))
-	links := s.JSONValues(s.Run("link list -o json"))
+	links := s.DecodeJSONValues(s.Run("link list -o json"))
 
 	// Upgrade the gate and the attestor.
 	s.StopServer("gate", syscall.SIGKILL)
@@ -86,9 +86,9 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	s.Program = s.current
 	s.StartServer("gate", "%s", g.Line)
 	s.StartServer("attestor", "%s", line)
-	s.AwaitText(g.Readyz, "")
-	s.AwaitText("http://"+address+"/readyz", "")
-	s.ExpectJSONSuperset("links", links, s.JSONValues(s.Run("link list -o json")))
+	s.AwaitResponseContaining(g.Readyz, "")
+	s.AwaitResponseContaining("http://"+address+"/readyz", "")
+	s.ExpectJSONSuperset("links", links, s.DecodeJSONValues(s.Run("link list -o json")))
 
 	ask := s.Run("request --key shop-sign.pem --purpose DeliveryOfGoods --link mobile:phone_number --life P1D "+
 		"--redirect-uri https://shop.example/back %s", g.Shop)
@@ -125,12 +125,12 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	})
 
 	s.Run("wish add bicycle --until 2099-03")
-	offers := s.JSONValues(s.Run("offer list -o json"))
-	wishes := s.JSONValues(s.Run("wish list -o json"))
+	offers := s.DecodeJSONValues(s.Run("offer list -o json"))
+	wishes := s.DecodeJSONValues(s.Run("wish list -o json"))
 
 	s.Env = append(s.Env, "DCANN_WALLET_URL=http://"+sitetest.ReplaceIPWithLocalhost(host)+"/")
 	s.StartServer("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
-	s.AwaitText("http://"+sitetest.ReplaceIPWithLocalhost(host)+"/v1/offers", company)
+	s.AwaitResponseContaining("http://"+sitetest.ReplaceIPWithLocalhost(host)+"/v1/offers", company)
 	back := s.Run("offer accept --yes bike@%s", sitetest.ReplaceIPWithLocalhost(address))
 
 	// Upgrade the wallet host, which collects the offers.
@@ -138,9 +138,9 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 
 	s.Program = s.current
 	s.StartServer("host", "%s", line)
-	s.ExpectJSONSuperset("offers", offers, s.JSONValues(s.Run("offer list -o json")))
-	s.ExpectJSONSuperset("wishes", wishes, s.JSONValues(s.Run("wish list -o json")))
-	s.AwaitText("http://"+sitetest.ReplaceIPWithLocalhost(host)+"/v1/offers", company)
+	s.ExpectJSONSuperset("offers", offers, s.DecodeJSONValues(s.Run("offer list -o json")))
+	s.ExpectJSONSuperset("wishes", wishes, s.DecodeJSONValues(s.Run("wish list -o json")))
+	s.AwaitResponseContaining("http://"+sitetest.ReplaceIPWithLocalhost(host)+"/v1/offers", company)
 	s.ExpectOutput("bike@", "offer find")
 
 	// The company reads the file that StartGate has stored. That one access costs 0.50 EUR.
@@ -181,7 +181,7 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 		"--http %s --refresh 1s --poll 1s --data ", club, address)
 	serve := func(data string) {
 		s.StartServer("coalition", "%s", line+data)
-		s.AwaitText("http://"+address+"/readyz", "")
+		s.AwaitResponseContaining("http://"+address+"/readyz", "")
 	}
 
 	kill := func(copyTo string) {
@@ -199,13 +199,13 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 	serve("club")
 	s.Run("coalition publish --data club --yes")
 	tables := "http://" + address + tablesPath
-	table := s.AwaitText(tables, "")
+	table := s.AwaitResponseContaining(tables, "")
 	kill("marker")
 	s.Must(os.Remove(s.Path("marker/coalition.db")))
 
 	s.Program = s.current
 	serve("club")
-	s.ExpectJSONSuperset("the table", table, s.AwaitText(tables, ""))
+	s.ExpectJSONSuperset("the table", table, s.AwaitResponseContaining(tables, ""))
 	s.ExpectOutput("Savings", "compare show %s", club)
 	s.StopServer("coalition", syscall.SIGTERM)
 

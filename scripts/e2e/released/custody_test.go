@@ -29,7 +29,7 @@ func (s *site) secondVault() (id string) {
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	s.Run("org check %s", id)
 	s.StartServer("next", "gate --provider %s --sign-key next-sign.pem --data next --http %s --min-free 1MiB", id, address)
-	s.AwaitText("http://"+address+"/dcann/readyz", "")
+	s.AwaitResponseContaining("http://"+address+"/dcann/readyz", "")
 	return id
 }
 
@@ -70,7 +70,7 @@ func TestUpgradedGateReplaysOldRevocationJournal(t *testing.T) {
 	s.StopServer("gate", syscall.SIGTERM)
 	s.Must(os.CopyFS(s.Path("snapshot"), os.DirFS(s.Path("gate"))))
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.Run("grant revoke %s", g.Revocable)
 	s.Run("vault rm purchases/late")
 
@@ -88,7 +88,7 @@ func TestUpgradedGateReplaysOldRevocationJournal(t *testing.T) {
 
 	s.Program = s.current
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // checked before the wallet can resend the revocation
 	s.ExpectOutput("the file a%20b", "vault get %s", "purchases/a%20b")
 	s.ExpectFailure("damaged: ", "vault get purchases/damaged")

@@ -50,7 +50,7 @@ func (s *site) startNetwork() network {
 
 	keeper, resolver := s.FreeAddress(), s.FreeAddress()
 	s.StartServer("keeper", "zone keep --dir zone --data keeper --key online.pem --http %s", keeper)
-	s.AwaitText("http://"+keeper+"/zone/timestamp.json", "signed")
+	s.AwaitResponseContaining("http://"+keeper+"/zone/timestamp.json", "signed")
 	s.Env = append(s.Env, "DCANN_ZONE=http://"+keeper+"/zone", "DCANN_ZONE_ROOT=zone/1.root.json",
 		"DCANN_ZONE_REFRESH=1s", "DCANN_REGISTRY="+n.xa)
 	for name, line := range lines {
@@ -63,8 +63,8 @@ func (s *site) startNetwork() network {
 	s.notes.Texts["resolver"] = n.resolver
 	s.StartNode("xa/n1")
 	s.StartNode("xb/n1")
-	s.AwaitText(n.xa+"/checkpoint", "auditor.example")
-	s.AwaitText(n.xb+"/checkpoint", "auditor.example")
+	s.AwaitResponseContaining(n.xa+"/checkpoint", "auditor.example")
+	s.AwaitResponseContaining(n.xb+"/checkpoint", "auditor.example")
 	return n
 }
 
@@ -85,13 +85,13 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	s.Run("passport move --yes --registry %s --key bob.pem --to xa %s", n.xb, bob)
 
 	record := "/v1/records/" + bob
-	s.AwaitText(n.resolver+record, `"origin":"xa.example/xa"`)
-	s.AwaitText(n.resolver+record, "https://vault.example/s/1/")
+	s.AwaitResponseContaining(n.resolver+record, `"origin":"xa.example/xa"`)
+	s.AwaitResponseContaining(n.resolver+record, "https://vault.example/s/1/")
 	cached := []string{record, "/v1/records/" + vault, "/v1/records/" + shop}
 	for _, path := range cached[1:] {
-		s.AwaitText(n.resolver+path, `"organisation":{"status":"active"`)
+		s.AwaitResponseContaining(n.resolver+path, `"organisation":{"status":"active"`)
 	}
-	atHome := s.JSONValues(s.AwaitText(n.xa+record, ""))
+	atHome := s.DecodeJSONValues(s.AwaitResponseContaining(n.xa+record, ""))
 
 	// Leave a proposal with one of its two signatures. It is completed after the upgrade.
 	s.Run("zone propose --dir zone --status xb=leaving --reason drill --decision 2 --out second.json")
@@ -104,13 +104,13 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	}
 
 	for name, url := range n.cosigners {
-		cosigned[name] = s.AwaitText(url, "cosigned up to size")
+		cosigned[name] = s.AwaitResponseContaining(url, "cosigned up to size")
 		lines[name] = s.StopServer(name, syscall.SIGKILL)
 	}
 
 	resolved := map[string]any{}
 	for _, path := range cached {
-		resolved[path] = s.JSONValues(s.AwaitText(n.resolver+path, `"stale":true`))
+		resolved[path] = s.DecodeJSONValues(s.AwaitResponseContaining(n.resolver+path, `"stale":true`))
 	}
 	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
 
@@ -118,26 +118,26 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	s.Program = s.current
 	s.StartServer("resolver", "%s", lines["resolver"])
 	for path, before := range resolved {
-		s.ExpectJSONSuperset("the resolver: "+path, before, s.JSONValues(s.AwaitText(n.resolver+path, "")))
+		s.ExpectJSONSuperset("the resolver: "+path, before, s.DecodeJSONValues(s.AwaitResponseContaining(n.resolver+path, "")))
 	}
 
-	s.AwaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
+	s.AwaitResponseContaining(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
 	for name, url := range n.cosigners {
 		s.StartServer(name, "%s", lines[name])
-		s.expectSizesPreserved(name, cosigned[name], s.AwaitText(url, "cosigned up to size"))
+		s.expectSizesPreserved(name, cosigned[name], s.AwaitResponseContaining(url, "cosigned up to size"))
 	}
 
 	// With everything running again, the zone and the passport can still be changed.
 	for _, name := range []string{"keeper", "xa/n1", "xb/n1"} {
 		s.StartServer(name, "%s", lines[name])
 	}
-	s.ExpectJSONSuperset("the passport that moved:", atHome, s.JSONValues(s.AwaitText(n.xa+record+"?consistency=linearizable", "")))
+	s.ExpectJSONSuperset("the passport that moved:", atHome, s.DecodeJSONValues(s.AwaitResponseContaining(n.xa+record+"?consistency=linearizable", "")))
 	s.raiseClusterVersion()
 	s.Run("zone sign --dir zone --zone-root zone/1.root.json --key ben.pem second.json")
 	s.Run("zone publish --dir zone --key online.pem second.json")
-	s.AwaitText(n.xa+"/metrics", `dcann_zone_version{role="targets"} 2`)
+	s.AwaitResponseContaining(n.xa+"/metrics", `dcann_zone_version{role="targets"} 2`)
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)
-	s.AwaitText(n.resolver+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
+	s.AwaitResponseContaining(n.resolver+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	for _, s.Program = range []string{s.current, s.old} {
 		s.ExpectOutput(head, "resolve %s", bob)
 	}

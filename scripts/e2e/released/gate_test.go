@@ -35,16 +35,16 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("grant revoke %s", g.Revocable)
-	receipts := s.JSONValues(s.Run("receipts -o json"))
-	listed := s.JSONValues(s.Run("grant list --all -o json"))
+	receipts := s.DecodeJSONValues(s.Run("receipts -o json"))
+	listed := s.DecodeJSONValues(s.Run("grant list --all -o json"))
 	s.StopServer("gate", syscall.SIGKILL)
 
 	s.Program = s.current
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	for _, s.Program = range []string{s.old, s.current} {
-		s.ExpectJSONSuperset("receipts", receipts, s.JSONValues(s.Run("receipts -o json")))
-		s.ExpectJSONSuperset("grants", listed, s.JSONValues(s.Run("grant list --all -o json")))
+		s.ExpectJSONSuperset("receipts", receipts, s.DecodeJSONValues(s.Run("receipts -o json")))
+		s.ExpectJSONSuperset("grants", listed, s.DecodeJSONValues(s.Run("grant list --all -o json")))
 		s.ExpectOutput("the file kept", "fetch get --key shop-sign.pem second.grant kept")
 	}
 
@@ -66,7 +66,7 @@ func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
 	s.Program = s.current
 	s.Run("gate restore --data gate --revocations revocations gate.backup")
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.Await(func() error {
 		_, err := s.TryRun("vault ls purchases")
 		return err
@@ -90,13 +90,13 @@ func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 	s.StopServer("gate", syscall.SIGTERM)
 	proc.Output(t, exec.Command("cp", "-a", s.Path("gate"), s.Path("copy")))
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.Run("grant revoke %s", g.Revocable)
 	s.StopServer("gate", syscall.SIGTERM)
 
 	s.Program = s.current
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.StopServer("gate", syscall.SIGTERM)
 
 	s.Must(os.Mkdir(s.Path("journal"), 0o700))
@@ -106,7 +106,7 @@ func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 
 	s.putBack()
 	s.StartServer("gate", "%s", moved)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.awaitRevoked()
 }
 
@@ -122,7 +122,7 @@ func TestDowngradedGateReplaysErasure(t *testing.T) {
 	s.Program = s.current
 	s.Run("strand remove --yes --retry 1s --id purchases")
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.Run("gate customer erase --data gate --yes %s", sitetest.DIDPattern.FindString(s.Run("gate customer list --data gate")))
 	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
 	s.StopServer("gate", syscall.SIGTERM)
@@ -130,7 +130,7 @@ func TestDowngradedGateReplaysErasure(t *testing.T) {
 	s.Program = s.old
 	s.putBack()
 	s.StartServer("gate", "%s", g.Line)
-	s.AwaitText(g.Readyz, "")
+	s.AwaitResponseContaining(g.Readyz, "")
 	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
 }
 

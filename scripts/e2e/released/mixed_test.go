@@ -56,7 +56,7 @@ func (c *mixedCluster) serve(n int, flags string) {
 func (c *mixedCluster) lead(n int) {
 	c.T.Helper()
 	c.AwaitHealthy(c.urls)
-	c.Await(func() error { return c.CheckLeaderOrRequestTransfer(fmt.Sprintf("n%d", n)) })
+	c.Await(func() error { return c.TryMakeLeader(fmt.Sprintf("n%d", n)) })
 }
 
 // A leader loses quorum while a follower of the other release is forwarding a write.
@@ -123,7 +123,7 @@ func (c *mixedCluster) refusalOf(url string, op *registry.Operation) *registry.E
 // forwards returns how many writes a node has forwarded to a leader.
 func (c *mixedCluster) forwards(url string) int {
 	const name = "\ndcann_forwards_total "
-	_, rest, _ := strings.Cut(c.AwaitText(url+wire.PathMetrics, name), name)
+	_, rest, _ := strings.Cut(c.AwaitResponseContaining(url+wire.PathMetrics, name), name)
 	count, err := strconv.Atoi(strings.Fields(rest)[0])
 	c.Must(err)
 	return count
@@ -293,9 +293,9 @@ func TestCurrentCommandsWorkWithOldServers(t *testing.T) {
 
 	const config = "--config connector/connector.yaml"
 	keys := "http://" + sitetest.ReplaceIPWithLocalhost(connector.Public) + "/keys"
-	before := s.AwaitText(keys, "kid")
+	before := s.AwaitResponseContaining(keys, "kid")
 	s.Run("connector rotate-keys %s", config)
-	if after := s.AwaitText(keys, "kid"); after == before {
+	if after := s.AwaitResponseContaining(keys, "kid"); after == before {
 		t.Errorf("the connector has the same keys after rotate-keys: %s", after)
 	}
 	s.Run("connector backup %s --to connector.backup", config)

@@ -73,7 +73,7 @@ func nextRelease(t *testing.T) (program string) {
 	// The patch changes package registry, so everything that imports it is recompiled. Disabling optimisation saves a third of
 	// the time.
 	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
-	if err := proc.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
+	if err := proc.BuildDcann(t.Context(), program, "", quickly, "-overlay", list); err != nil {
 		t.Fatal(err)
 	}
 	return program
@@ -126,7 +126,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 		s.StartNode(node)
 		s.AwaitHealthy(urls)
 	}
-	s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
+	s.Await(func() error { return s.TryMakeLeader("n1") })
 
 	// Every node rejects a field that requires the next cluster version.
 	motto := newCreateOpWith(t, "Motto")
@@ -167,7 +167,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	// After its upgrade, n3 catches up.
 	s.Program = next
 	s.StartNode("xa/n3")
-	s.Await(testkit.ErrorUnless("n1 hears that all know the next cluster version", func() bool {
+	s.Await(testkit.ConditionAsErrorFunc("n1 hears that all know the next cluster version", func() bool {
 		o, _ := s.ClusterStatus()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
 			return n.MaxClusterVersion != state.MaxClusterVersion+1

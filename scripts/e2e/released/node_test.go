@@ -69,7 +69,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
 		if i == 0 { // make the upgraded node the leader of the old ones
-			s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
+			s.Await(func() error { return s.TryMakeLeader("n1") })
 			w.awaitMoreWrites()
 		}
 		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
@@ -113,7 +113,7 @@ func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 	s.Must(err)
 	defer leader.Close()
 	submitDamaged := func() error {
-		s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
+		s.Await(func() error { return s.TryMakeLeader("n1") })
 		op, err := newCreateOp(testkit.Key())
 		s.Must(err)
 		s.WriteFile("spoil", "damage "+string(op.Bytes()))
@@ -132,7 +132,7 @@ func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 		if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
 			t.Errorf("a damaged write after the upgrade of %s: got %v, want a refusal", node, err)
 		}
-		s.AwaitText(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
+		s.AwaitResponseContaining(urls[0]+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
 	}
 	s.expectResolves(urls[2], w.stop())
 }
@@ -140,7 +140,7 @@ func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 // expectResolves checks that the node at url resolves all of ids. It first waits for the last one, since a follower may lag.
 func (s *site) expectResolves(url string, ids []string) {
 	s.T.Helper()
-	s.AwaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
+	s.AwaitResponseContaining(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
 	s.Run("resolve --registry %s %s", url, strings.Join(ids, " "))
 }
 

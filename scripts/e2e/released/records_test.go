@@ -13,7 +13,7 @@ func (s *site) restart(url string, signal syscall.Signal) {
 	s.T.Helper()
 	s.StopServer("xa/n1", signal)
 	s.StartNode("xa/n1")
-	s.AwaitText(url+"/readyz", "")
+	s.AwaitResponseContaining(url+"/readyz", "")
 }
 
 // records holds the identifiers of the test's records, one in each state.
@@ -60,7 +60,7 @@ func (s *site) fill(halfway func()) (r records) {
 // lookupResponses returns a node's HTTP status and JSON body for each lookup path of the records.
 func (s *site) lookupResponses(url string, r records) map[string]any {
 	s.T.Helper()
-	s.AwaitText(url+"/v1/records/"+r.vault+"?consistency=linearizable", "")
+	s.AwaitResponseContaining(url+"/v1/records/"+r.vault+"?consistency=linearizable", "")
 	paths := []string{"/v1/organisations"}
 	for _, id := range []string{r.vault, r.shop, r.alice, r.deactivated, r.erased} {
 		paths = append(paths, "/v1/records/"+id, "/v1/records/"+id+"/operations", "/1.0/identifiers/"+id)
@@ -70,7 +70,7 @@ func (s *site) lookupResponses(url string, r records) map[string]any {
 	for _, path := range paths {
 		status, body, err := sitetest.Get(url + path)
 		s.Must(err)
-		all[path] = map[string]any{"status": float64(status), "body": s.JSONValues(body)}
+		all[path] = map[string]any{"status": float64(status), "body": s.DecodeJSONValues(body)}
 	}
 	return all
 }

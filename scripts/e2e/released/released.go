@@ -25,7 +25,7 @@ type Release string
 
 // All returns the releases, oldest first. It panics outside a checkout.
 func All() []Release {
-	commits, err := os.ReadFile(filepath.Join(e2e.Root(), "scripts", "released", "commits"))
+	commits, err := os.ReadFile(filepath.Join(e2e.RepoRoot(), "scripts", "released", "commits"))
 	if err != nil {
 		panic(err)
 	}

@@ -91,7 +91,7 @@ func (s *site) storeDesk() {
 	desk := s.awaitDesk()
 	for name, verdict := range map[string]string{"Apples": "approved", "Pears": "papers-asked"} {
 		id := s.Run("org create --rotation company.pem --name %s --role recipient --use Marketing:Interest", name)
-		page := s.AwaitText(desk+"application?id="+id, name)
+		page := s.AwaitResponseContaining(desk+"application?id="+id, name)
 		form := url.Values{"id": {id}, "read": {s.FormField(page, "read")}, "verdict": {verdict}, "note": {"a note on " + name}}
 		if strings.Contains(page, `name="warned"`) {
 			form.Set("warned", s.FormField(page, "warned"))
@@ -100,7 +100,7 @@ func (s *site) storeDesk() {
 		s.notes.Texts[name] = id
 	}
 
-	s.WriteFile("decisions.json", s.AwaitText(desk+"decisions.json", "Apples"))
+	s.WriteFile("decisions.json", s.AwaitResponseContaining(desk+"decisions.json", "Apples"))
 	s.notes.Texts["desk link"] = desk
 }
 
@@ -117,7 +117,7 @@ func (s *site) awaitDesk() string {
 func (s *site) openDesk() {
 	s.resume("desk")
 	for _, name := range []string{"Apples", "Pears"} {
-		s.AwaitText(s.text("desk link")+"application?id="+s.text(name), "a note on "+name)
+		s.AwaitResponseContaining(s.text("desk link")+"application?id="+s.text(name), "a note on "+name)
 	}
 	s.Run("sign --yes --key xa/accreditation.pem --out signed.json decisions.json")
 	s.ExpectOutput("accredited  Apples", "submit signed.json")

@@ -47,7 +47,7 @@ func openErasure(s *site) {
 
 	s.Env = append(s.Env, "DCANN_SCRUB_EVERY=5s")
 	url := s.resumeNode("xa")
-	s.AwaitText(url+"/metrics", "dcann_erasure_oldest_pending_seconds 0\n")
+	s.AwaitResponseContaining(url+"/metrics", "dcann_erasure_oldest_pending_seconds 0\n")
 	if found := s.filesWith("xa/n1", key); len(found) > 0 {
 		s.T.Errorf("the erased key is still in %v", found)
 	}

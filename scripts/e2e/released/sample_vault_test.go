@@ -50,7 +50,7 @@ func openVault(s *site) {
 	s.expectHistoriesVerify("xa")
 	start := func() {
 		s.resume("gate")
-		s.AwaitText(s.text("gate")+"/dcann/readyz", "")
+		s.AwaitResponseContaining(s.text("gate")+"/dcann/readyz", "")
 	}
 
 	expectServing := func() {
@@ -144,7 +144,7 @@ func (s *site) storeBenefits() {
 	s.StartServer("login", "demo login --http %s", login)
 	s.StartServer("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
 		"--oidc-issuer http://%s --oidc-client-id dcann", company, attestor, login)
-	s.AwaitText("http://"+attestor+"/readyz", "")
+	s.AwaitResponseContaining("http://"+attestor+"/readyz", "")
 	s.Must(s.getLink("alice", company))
 	s.recordOutput("link list")
 
@@ -157,11 +157,11 @@ func (s *site) storeBenefits() {
 	s.WriteFile("savings.json", savings)
 	s.StartServer("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 		"--http %s --refresh 1s --poll 1s --data club", club, coalition)
-	s.AwaitText("http://"+coalition+"/readyz", "")
+	s.AwaitResponseContaining("http://"+coalition+"/readyz", "")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()
 	s.Run("coalition publish --data club --yes")
-	s.notes.Shown["table"] = s.AwaitText("http://"+coalition+tablesPath, "")
+	s.notes.Shown["table"] = s.AwaitResponseContaining("http://"+coalition+tablesPath, "")
 }
 
 // openBenefits checks the output that storeBenefits recorded, ignoring statuses, and starts the stored servers at new addresses.
@@ -181,8 +181,8 @@ func (s *site) openBenefits() {
 		s.resume(name)
 	}
 
-	s.AwaitText("http://"+s.text("attestor address")+"/readyz", "")
-	s.AwaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
+	s.AwaitResponseContaining("http://"+s.text("attestor address")+"/readyz", "")
+	s.AwaitResponseContaining("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
 }
 
 // grantRecords grants the shop access to the holder's purchases as structured records (--shape), and returns the grant.
@@ -224,7 +224,7 @@ func (s *site) storeCustomers() {
 	alice := sitetest.DIDPattern.FindString(s.Run("passport show"))
 	s.Run("gate customer set --data gate --label Alice --plan basic --quota 5GiB %s", alice)
 	s.StartServer("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
-	s.AwaitText(s.text("gate")+"/dcann/readyz", "")
+	s.AwaitResponseContaining(s.text("gate")+"/dcann/readyz", "")
 	s.notes.Texts["bill"] = "gate customer list --data gate --month " + time.Now().UTC().Format("2006-01")
 	s.recordOutput(s.text("bill"))
 	s.recordOutput("gate invitation list --data gate")

@@ -23,14 +23,14 @@ func storeZone(s *site) {
 	s.CreateKeyFiles("bob", "next")
 	bob := s.Run("passport create --registry %s --rotation bob.pem", n.xb)
 	s.Run("passport move --yes --registry %s --key bob.pem --to xa %s", n.xb, bob)
-	s.AwaitText(n.resolver+"/v1/records/"+bob, `"origin":"xa.example/xa"`)
-	s.AwaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"active"`)
+	s.AwaitResponseContaining(n.resolver+"/v1/records/"+bob, `"origin":"xa.example/xa"`)
+	s.AwaitResponseContaining(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"active"`)
 
 	s.notes.Texts["bob"] = bob
 	s.notes.Texts["shop"] = shop
-	s.notes.Shown["bob"] = s.JSONValues(s.AwaitText(n.xa+"/v1/records/"+bob, ""))
+	s.notes.Shown["bob"] = s.DecodeJSONValues(s.AwaitResponseContaining(n.xa+"/v1/records/"+bob, ""))
 	for _, name := range cosigners {
-		s.notes.Texts[name+" cosigned"] = s.AwaitText(n.cosigners[name], "cosigned up to size")
+		s.notes.Texts[name+" cosigned"] = s.AwaitResponseContaining(n.cosigners[name], "cosigned up to size")
 	}
 	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
 }
@@ -50,12 +50,12 @@ func openZone(s *site) {
 	s.Run("zone publish --dir zone --key online.pem second.json")
 
 	s.resume("keeper")
-	s.AwaitText(s.text("keeper")+"/zone/timestamp.json", "signed")
+	s.AwaitResponseContaining(s.text("keeper")+"/zone/timestamp.json", "signed")
 	s.Env = append(s.Env, "DCANN_ZONE="+s.text("keeper")+"/zone", "DCANN_ZONE_ROOT=zone/1.root.json", "DCANN_ZONE_REFRESH=1s",
 		"DCANN_REGISTRY="+s.text("xa"))
 	for _, name := range cosigners {
 		s.resume(name)
-		s.expectSizesPreserved(name, s.text(name+" cosigned"), s.AwaitText(s.text(name+" page"), "cosigned up to size"))
+		s.expectSizesPreserved(name, s.text(name+" cosigned"), s.AwaitResponseContaining(s.text(name+" page"), "cosigned up to size"))
 	}
 
 	// With the registries running, the moved passport is unchanged, and a new change to it can be proved.
@@ -63,13 +63,13 @@ func openZone(s *site) {
 	s.resumeNode("xb")
 	bob := s.text("bob")
 	record := "/v1/records/" + bob
-	moved := s.AwaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")
-	s.ExpectJSONSuperset("the passport that moved:", s.notes.Shown["bob"], s.JSONValues(moved))
+	moved := s.AwaitResponseContaining(s.resumeNode("xa")+record+"?consistency=linearizable", "")
+	s.ExpectJSONSuperset("the passport that moved:", s.notes.Shown["bob"], s.DecodeJSONValues(moved))
 
 	s.raiseClusterVersion()
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)
-	s.AwaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
+	s.AwaitResponseContaining(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	s.ExpectOutput(head, "resolve %s", bob)
 	s.expectHistoriesVerify("xa")
-	s.AwaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases did not cache this member
+	s.AwaitResponseContaining(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases did not cache this member
 }

@@ -81,7 +81,7 @@ func (s *site) text(name string) string {
 // recordOutput runs a command, and saves its JSON output in the notes.
 func (s *site) recordOutput(line string) {
 	s.T.Helper()
-	s.notes.Shown[line] = s.JSONValues(s.Run("%s -o json", line))
+	s.notes.Shown[line] = s.DecodeJSONValues(s.Run("%s -o json", line))
 }
 
 // expectRecordedOutput checks that a command prints what recordOutput saved. It skips the JSON members in "ignored", which depend
@@ -91,7 +91,7 @@ func (s *site) expectRecordedOutput(line string, ignored ...string) {
 	if s.notes.Shown[line] == nil {
 		s.T.Fatalf("the sample has no note of %q", line)
 	}
-	s.ExpectJSONSuperset(line, without(s.notes.Shown[line], ignored...), s.JSONValues(s.Run("%s -o json", line)))
+	s.ExpectJSONSuperset(line, without(s.notes.Shown[line], ignored...), s.DecodeJSONValues(s.Run("%s -o json", line)))
 }
 
 // without removes the members with these names from a JSON value, at any depth.
@@ -130,6 +130,6 @@ func (s *site) resumeNode(country string) (url string) {
 		_, err := s.TryRun("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
 		return err
 	})
-	s.AwaitText(url+"/readyz", "")
+	s.AwaitResponseContaining(url+"/readyz", "")
 	return url
 }

@@ -45,7 +45,7 @@ const (
 func (s *site) restartGate(name, readyz, program string) {
 	s.Program = program
 	s.StartServer(name, "%s", s.StopServer(name, syscall.SIGTERM))
-	s.AwaitText(readyz, "")
+	s.AwaitResponseContaining(readyz, "")
 }
 
 // Two gates on one database are upgraded one at a time, and one is downgraded again. The shop can read after each step.
@@ -58,7 +58,7 @@ func TestGatesWithSharedDatabaseCanUpgradeInTurn(t *testing.T) {
 	address := s.FreeAddress()
 	sibling := "http://" + address + "/dcann/readyz"
 	s.StartServer("sibling", "gate --provider %s --sign-key vault-sign.pem --data sibling --http %s --min-free 1MiB %s", g.Vault, address, store)
-	s.AwaitText(sibling, "")
+	s.AwaitResponseContaining(sibling, "")
 	oldToken := s.shopToken()
 	s.Must(s.checkToken(g.Readyz, oldToken, secretKnown))
 	s.Must(s.checkToken(sibling, oldToken, secretKnown))

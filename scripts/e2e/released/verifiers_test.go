@@ -30,13 +30,13 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 	s.Program = s.current
 	s.StartServer("xa/n1", "%s --withhold %s=order-17", s.StopServer("xa/n1", syscall.SIGTERM), shop)
 	s.StartServer("xb/n1", "%s", s.StopServer("xb/n1", syscall.SIGTERM))
-	s.AwaitText(n.xb+"/readyz", "")
-	s.AwaitText(n.xa+"/v1/organisations", shop)
+	s.AwaitResponseContaining(n.xb+"/readyz", "")
+	s.AwaitResponseContaining(n.xa+"/v1/organisations", shop)
 	s.Run("org status --yes --accreditation-key xa/accreditation.pem --status suspended %s", shop)
-	s.AwaitText(n.xa+"/.well-known/dcann-registry", "order-17")
+	s.AwaitResponseContaining(n.xa+"/.well-known/dcann-registry", "order-17")
 
 	vault, key := s.newVaultWithHighS(n.xa)
-	if listed := s.AwaitText(n.xa+"/v1/organisations", vault); strings.Contains(listed, shop) {
+	if listed := s.AwaitResponseContaining(n.xa+"/v1/organisations", vault); strings.Contains(listed, shop) {
 		t.Errorf("the withheld company is listed: %s", listed)
 	}
 
@@ -49,16 +49,16 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 		statement, err := registry.AcceptanceContent{Iss: registry.ID(vault), Sub: registry.ID(id), Strand: digest,
 			Accepted: new(true), Iat: time.Now().Unix()}.Sign(key, "sign-1")
 		s.Must(err)
-		s.post(node+wire.PathAcceptances, wire.TypeStatement, testkit.WithHighSSignature(statement))
+		s.post(node+wire.PathAcceptances, wire.TypeStatement, testkit.EncodeWithHighSSignature(statement))
 		customers = append(customers, id)
 	}
 
 	s.Program = s.old
 	for _, id := range customers {
-		s.AwaitText(n.resolver+"/v1/records/"+id, "https://vault.example/s/1/")
+		s.AwaitResponseContaining(n.resolver+"/v1/records/"+id, "https://vault.example/s/1/")
 		s.ExpectOutput("https://vault.example/s/1/", "resolve --wallet reader %s", id)
 	}
-	s.AwaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"suspended"`)
+	s.AwaitResponseContaining(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"suspended"`)
 }
 
 // newVaultWithHighS is like RegisterProvider, but uses ES256 keys and a high-S signature. It also returns the signing key sign-1.
@@ -80,7 +80,7 @@ func (s *site) newVaultWithHighS(node string) (id string, sign jws.PrivateKey) {
 	}
 	op, err := registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(rotation)
 	s.Must(err)
-	s.post(node+wire.PathOperations, wire.TypeOperation, testkit.WithHighSSignature(op.Message())+"~")
+	s.post(node+wire.PathOperations, wire.TypeOperation, testkit.EncodeWithHighSSignature(op.Message())+"~")
 
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", op.ID)
 	return string(op.ID), sign

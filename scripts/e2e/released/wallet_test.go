@@ -39,7 +39,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	// Start the current node on the copy, which has only the first operation.
 	s.Program = s.current
 	s.StartServer("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
-	s.AwaitText(node+"/readyz", "")
+	s.AwaitResponseContaining(node+"/readyz", "")
 	s.Run("resolve --wallet new-wallet --trust trust.txt %s", alice)
 	s.ExpectFailure("2 were proved before", "passport check --retry 0 %s", alice)
 	s.ExpectFailure("unverifiable", "resolve --retry 0 --trust trust.txt %s", alice)

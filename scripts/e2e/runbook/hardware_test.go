@@ -106,7 +106,7 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 // block returns a manual page's first shell block that contains the given text.
 func (h *hardwareSite) block(page, part string) string {
 	h.t.Helper()
-	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(e2e.ReadFile(h.t, "docs/"+page), -1) {
+	for _, block := range e2e.ShellBlockPattern.FindAllStringSubmatch(e2e.ReadFile(h.t, "docs/"+page), -1) {
 		if strings.Contains(block[1], part) {
 			return block[1]
 		}

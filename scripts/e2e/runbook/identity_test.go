@@ -47,7 +47,7 @@ func TestLookupsSucceedWhileProviderIdentityIsChanged(t *testing.T) {
 	s.lead("n1")
 	w.strict.Store(true)
 	s.ExpectOutput("accredited", "submit --registry %s Renamed.signed", s.nodes[1])
-	s.AwaitText(s.nodes[2]+"/v1/records/"+s.Vault, domain)
+	s.AwaitResponseContaining(s.nodes[2]+"/v1/records/"+s.Vault, domain)
 	s.awaitResolver("attestor", w)
 	w.strict.Store(false)
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
@@ -65,7 +65,7 @@ func TestLookupsSucceedWhileProviderIdentityIsChanged(t *testing.T) {
 	s.Must(os.Rename(s.Path("next.pem"), s.Path("xa/accreditation.pem")))
 	s.prepareChange("BesideRevocation", "")
 	s.submitBeside("BesideRevocation", "org status --yes --accreditation-key xa/accreditation.pem --status revoked "+s.Vault)
-	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", `"status":"revoked"`)
+	s.AwaitResponseContaining(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", `"status":"revoked"`)
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 
 	// Every approval was made after the only full backup, so they are all in the change files. A restore checks the state's hash
@@ -94,7 +94,7 @@ func startIdentityScene(t *testing.T) identityScene {
 	address := s.FreeAddress()
 	s.StartServer("resolver", "resolver --trust trust.txt --data resolver --listen %s --min-free 32MiB", address)
 	s.resolver = "http://" + address
-	s.AwaitText(s.customerAt(s.resolver), `"endpoints":`)
+	s.AwaitResponseContaining(s.customerAt(s.resolver), `"endpoints":`)
 	return s
 }
 
@@ -105,7 +105,7 @@ func (s identityScene) customerAt(server string) string {
 
 func (s identityScene) lead(node string) {
 	s.T.Helper()
-	s.Await(func() error { return s.CheckLeaderOrRequestTransfer(node) })
+	s.Await(func() error { return s.TryMakeLeader(node) })
 	s.AwaitHealthy(s.nodes)
 }
 
@@ -122,7 +122,7 @@ func (s identityScene) prepareChange(name, flags string) {
 // isNamed reports whether the provider currently has the given name. It fails the test if the provider's status is pending.
 func (s identityScene) isNamed(name string) bool {
 	s.T.Helper()
-	record := s.AwaitText(s.nodes[1]+"/v1/records/"+s.Vault+"?consistency=linearizable", "")
+	record := s.AwaitResponseContaining(s.nodes[1]+"/v1/records/"+s.Vault+"?consistency=linearizable", "")
 	if strings.Contains(record, string(registry.OrgPending)) {
 		s.T.Fatalf("half of a change is applied: %s", record)
 	}
@@ -162,7 +162,7 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 			signalFollowers(syscall.SIGSTOP)
 			s.postApproval(step)
 		case "Answered":
-			s.Await(testkit.ErrorUnless("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
+			s.Await(testkit.ConditionAsErrorFunc("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
 		}
 		line := s.StopServer("xa/n1", syscall.SIGKILL)
 		signalFollowers(syscall.SIGCONT)
@@ -199,11 +199,11 @@ func (s identityScene) submitBeside(name, other string) {
 // success in each of w's loops.
 func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	s.T.Helper()
-	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)
+	s.AwaitResponseContaining(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)
 
 	for i := range w.rounds {
 		want := w.rounds[i].Load() + 2 // the first success may have started before this call
-		s.Await(testkit.ErrorUnless("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
+		s.Await(testkit.ConditionAsErrorFunc("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
 	}
 }
 

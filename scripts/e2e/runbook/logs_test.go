@@ -44,7 +44,7 @@ func TestReplacingNodeCausesNoWarning(t *testing.T) {
 		awaitLog(s, node, "msg=ready")
 	}
 	s.AwaitHealthy(urls)
-	s.Await(func() error { return s.CheckLeaderOrRequestTransfer("n1") })
+	s.Await(func() error { return s.TryMakeLeader("n1") })
 
 	address := s.FreeAddress()
 	s.Run("cluster init --dir xa --add n4=%s,%s", address, s.FreeAddress())

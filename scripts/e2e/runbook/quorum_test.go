@@ -100,7 +100,7 @@ func (c *auditedCountry) expectNewProof() {
 	c.T.Helper()
 	name := c.newName()
 	c.CreateKeyFiles(name)
-	c.AwaitText(c.resolver+"/v1/records/"+c.Run("passport create --rotation %s.pem", name), `"active"`)
+	c.AwaitResponseContaining(c.resolver+"/v1/records/"+c.Run("passport create --rotation %s.pem", name), `"active"`)
 }
 
 func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
@@ -122,7 +122,7 @@ func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
 
 	customer, _ := s.NewCustomer(c.nodes[0], "customer", vault)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", customer)
-	s.AwaitText(c.resolver+"/v1/records/"+customer, "https://vault.example/s/1/")
+	s.AwaitResponseContaining(c.resolver+"/v1/records/"+customer, "https://vault.example/s/1/")
 	s.Run("passport check %s", customer)
 }
 

@@ -208,7 +208,7 @@ func procedureUpgrade(t *testing.T) {
 	const release = "v9.9.9"
 	d := newGrownCluster(t)
 	deb := filepath.Join(d.dir, "dcann_9.9.9_linux_amd64.deb")
-	if err := proc.Build(t.Context(), deb, "", "-ldflags=-w -X main.version="+release); err != nil {
+	if err := proc.BuildDcann(t.Context(), deb, "", "-ldflags=-w -X main.version="+release); err != nil {
 		t.Fatal(err)
 	}
 	w := d.startWriter("n1", "n2", "n3")

@@ -22,7 +22,7 @@ import (
 
 func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	if err := testkit.Poll(ctx, stepTimeout, testkit.ErrorUnless(what, ok)); err != nil {
+	if err := testkit.Poll(ctx, stepTimeout, testkit.ConditionAsErrorFunc(what, ok)); err != nil {
 		t.Fatal(err)
 	}
 }

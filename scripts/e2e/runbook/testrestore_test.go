@@ -112,7 +112,7 @@ func (p *production) contents() map[string]string {
 // listeners and connections.
 func (p *production) pause() (contents map[string]string) {
 	p.signalAll(syscall.SIGSTOP)
-	p.Await(testkit.ErrorUnless("production to rest", func() bool {
+	p.Await(testkit.ConditionAsErrorFunc("production to rest", func() bool {
 		earlier := contents
 		contents = p.contents()
 		return maps.Equal(earlier, contents)
@@ -188,7 +188,7 @@ func TestProductionIsUntouchedByTestRestore(t *testing.T) {
 
 	// Production resumes with all its data.
 	p.signalAll(syscall.SIGCONT)
-	p.AwaitText(p.Readyz, "")
+	p.AwaitResponseContaining(p.Readyz, "")
 	p.ExpectOutput("the file later", "vault get purchases/later")
 	p.ExpectJSONSuperset("customers", p.customers, p.FetchCustomers(p.connector.API))
 }

@@ -70,7 +70,7 @@ func newWorkspace(t *testing.T, tags ...string) *workspace {
 }
 
 func testdata(name string) string {
-	return filepath.Join(e2e.Root(), "scripts/e2e/runbook/testdata", name)
+	return filepath.Join(e2e.RepoRoot(), "scripts/e2e/runbook/testdata", name)
 }
 
 // installPrograms copies dcann and the named scripts from testdata into a new directory.
@@ -203,7 +203,7 @@ func (d *workspace) expectRefusal(line, because string) {
 
 func (d *workspace) await(what string, ok func() bool) {
 	d.t.Helper()
-	testkit.RetryUntilOKWithin(d.t, stepTimeout, testkit.ErrorUnless(what, ok))
+	testkit.RetryUntilOKWithin(d.t, stepTimeout, testkit.ConditionAsErrorFunc(what, ok))
 }
 
 // overview fetches the cluster status from a node's admin socket. It does not run a dcann process, because many parallel tests

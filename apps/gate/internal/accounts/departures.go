@@ -55,9 +55,9 @@ const (
 	skipUnreachable = time.Minute
 )
 
-// DepartureChecker finds the customers who have left the vault or come back. It looks up the passport of each customer who has a
+// CustomerDepartureChecker finds the customers who have left the vault or come back. It looks up the passport of each customer who has a
 // folder, because a holder can deactivate the passport or move a strand without notifying this gate.
-type DepartureChecker struct {
+type CustomerDepartureChecker struct {
 	Store   rows.Store
 	Lookups *lookups.Resolver
 	Now     func() time.Time
@@ -68,7 +68,7 @@ type DepartureChecker struct {
 // CheckEachCustomer visits the customers in passport order, starting after the given passport. It updates each customer's
 // absences, and calls fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with unchecked set.
 // CheckEachCustomer stops at the first error, and holds one page of customers in memory at a time.
-func (d *DepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
+func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
 		if err != nil {
@@ -100,7 +100,7 @@ func (d *DepartureChecker) CheckEachCustomer(ctx context.Context, after registry
 }
 
 // checkPage updates the absences of a page of accounts. unchecked[i] is true if the passport of page[i] could not be verified.
-func (d *DepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
+func (d *CustomerDepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
 	unchecked = make([]bool, len(page))
 	var lookups errgroup.Group
 	lookups.SetLimit(departureWorkers)
@@ -133,9 +133,9 @@ func (d *DepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[r
 }
 
 // lookUp resolves a passport. It tries up to three times, because the registry may have a low rate limit.
-func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.ResolvedRecord {
+func (d *CustomerDepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.ResolvedRecord {
 	for try := 1; ; try++ {
-		holder := d.Lookups.ResolveForStoreScan(ctx, id)
+		holder := d.Lookups.ResolveForBackgroundScan(ctx, id)
 		if !holder.IsRegistryUnreachable() || try == 3 {
 			return holder
 		}
@@ -157,7 +157,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRe
 		// A wallet creates a folder before it adds the folder's strand to the record. Between the two steps, the folder counts as
 		// in use.
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
-		return p.Deleted == "" && (awaitsStrand || p.StrandInRecord(holder.Record) != nil)
+		return p.Deleted == "" && (awaitsStrand || p.FindRegisteredStrand(holder.Record) != nil)
 	}
 	evaluate := func(t *rows.Txn) (away, changed bool) {
 		away = holder.Closed || !slices.ContainsFunc(t.FoldersOf(holder.ID), inUse)

@@ -86,13 +86,13 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// InvitationAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
+// InvitationJournalAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
 // cancellations and redemptions. Its first 12 characters are the invitation's ID.
-func InvitationAlias(hash string) string { return rows.HashedAlias(rows.PrefixInvitation, hash) }
+func InvitationJournalAlias(hash string) string { return rows.HashedAlias(rows.PrefixInvitation, hash) }
 
 const idLength = 12
 
-func invitationID(hash string) string { return InvitationAlias(hash)[:idLength] }
+func invitationID(hash string) string { return InvitationJournalAlias(hash)[:idLength] }
 
 func (row InvitationRow) toAPI(hash string, now time.Time) Invitation {
 	status := statusOpen
@@ -176,7 +176,7 @@ func DropInvitation(t *rows.Txn, hash string) {
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Delete(rows.PrefixInvitationInfo + hash)
 	t.Delete(rows.PrefixInvitationID + invitationID(hash))
-	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash)})
+	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationJournalAlias(hash)})
 }
 
 // Invitations manages the stored invitations, and admits new customers.
@@ -336,7 +336,7 @@ func (is *Invitations) use(t *rows.Txn, passport registry.ID, hash string, row I
 	row.Redeemed = is.Now().Unix()
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Put(rows.PrefixInvitationInfo+hash, row)
-	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash), Version: journal.InvitationRedeemed})
+	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationJournalAlias(hash), Version: journal.InvitationRedeemed})
 
 	c := ReadCustomer(t, passport)
 	c.Profile = profile

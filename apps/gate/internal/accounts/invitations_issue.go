@@ -97,10 +97,10 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// FindByAccount looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an earlier bulk
+// MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an earlier bulk
 // run issued for it. It records that the current run has seen the account. It fails if the account appears twice in this run, or
 // if the invitation differs from r.
-func (is *Invitations) FindByAccount(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
+func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
 		return Invitation{}, false, nil
@@ -123,7 +123,7 @@ func (is *Invitations) FindByAccount(t *rows.Txn, r InvitationRequest, run strin
 	return earlier, true, nil
 }
 
-// ExistsForAccountLabel reports whether FindByAccount would find an invitation for this label. It writes nothing.
+// ExistsForAccountLabel reports whether MatchEarlierInvitation would find an invitation for this label. It writes nothing.
 func (is *Invitations) ExistsForAccountLabel(t *rows.Txn, label string) bool {
 	_, _, found := is.latestOf(t, label)
 	return found
@@ -138,8 +138,8 @@ func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, 
 	return last, row, found && row.toAPI(last.Hash, is.Now()).Status != statusExpired
 }
 
-// CheckFolderNotInInvitation returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
-func (is *Invitations) CheckFolderNotInInvitation(t *rows.Txn, folder string) error {
+// CheckFolderNotReserved returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
+func (is *Invitations) CheckFolderNotReserved(t *rows.Txn, folder string) error {
 	for above := range rows.PathPrefixes(folder + "/") {
 		if err := is.checkEntry(t, folder, above); err != nil {
 			return err

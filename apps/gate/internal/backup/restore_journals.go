@@ -84,7 +84,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	past := rollback.ReadLossHistory(t)
 	if !r.migrating {
-		past.AddLostSpan(r.result.Time.Unix(), r.now()+1)
+		past.AddDataLossPeriod(r.result.Time.Unix(), r.now()+1)
 	}
 	for _, j := range longestByID(journals) {
 		delete(past.Waiting, j.id) // this journal's replay is no longer pending
@@ -92,7 +92,7 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	}
 	t.Put(rows.KeyRollbacks, past)
 
-	var row ownership.CopyFlagRow
+	var row ownership.CopiedStoreRow
 	wasCopy := t.Get(rows.KeyCopy, new(rows.RawValue))
 	if r.migrating && !wasCopy && len(journals) == 1 {
 		row.Heir = journals[0].id

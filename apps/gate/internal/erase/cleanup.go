@@ -49,8 +49,8 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 	return []cleanupStage{c.findOrphans, c.deleteOrphans}
 }
 
-// StoreScans returns the two cleanup passes: one scans the store, and the other scans the file storage.
-func (c *Cleanup) StoreScans() []storewalk.Pass {
+// BackgroundScans returns the two cleanup passes: one scans the store, and the other scans the file storage.
+func (c *Cleanup) BackgroundScans() []storewalk.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
 	inFiles.Hold = c.Deleter.CheckAllowed
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}

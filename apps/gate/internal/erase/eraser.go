@@ -73,7 +73,7 @@ func (er *Eraser) MarkErasureStarted(ctx context.Context, passport registry.ID) 
 		}
 
 		// The alias changes if the customer joins again, so replaying this entry does not erase their new data.
-		alias := accounts.ReadCustomer(t, passport).Alias(passport)
+		alias := accounts.ReadCustomer(t, passport).JournalAlias(passport)
 		counter := journal.QueueEntryWithNextCounter(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
 
 		a.Blocked = true
@@ -94,7 +94,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	var ownFolders []rows.Folder
 	err := er.Store.View(ctx, func(t *rows.Txn) error {
 		a = t.Account(passport)
-		ownFolders = append(t.FoldersOf(passport), t.LeftoversAsFolders(passport)...)
+		ownFolders = append(t.FoldersOf(passport), t.UnusedLeftoverFolders(passport)...)
 		return nil
 	})
 	if err != nil || !a.Erasing {
@@ -136,7 +136,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	}
 
 	if search && !found {
-		origin := files.NameOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
+		origin := files.StorageOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
 		orphans, err := er.Orphans.Find(ctx, origin.Matches)
 		if errors.Is(err, errors.ErrUnsupported) { // orphans cannot be found at an upstream that cannot be listed
 			return false, nil

@@ -63,7 +63,7 @@ func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, pass
 
 // QueuedErasure is a row in a cleanup queue. It identifies an erased customer whose residual data Cleanup still has to find.
 type QueuedErasure struct {
-	Customer, Period string // as in files.NameOwner; Period is empty if the store had no such customer
+	Customer, Period string // as in files.StorageOwner; Period is empty if the store had no such customer
 	Replayed         bool
 	Time             int64
 	Restored         int64  // the value of rows.StoreInfo.Restored when the erasure was queued
@@ -205,7 +205,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 func (e erasure) dropAccount(t *rows.Txn) {
 	holderKey := string(e.holder)
 
-	waiting := QueuedErasure{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder),
+	waiting := QueuedErasure{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).JournalAlias(e.holder),
 		Replayed: e.replayed}
 	Enqueue(t, rows.PrefixErasedRows, waiting, e.now())
 	Enqueue(t, rows.PrefixErasedFiles, waiting, e.now())

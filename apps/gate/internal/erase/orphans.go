@@ -13,11 +13,11 @@ import (
 // This file holds the stages of Cleanup that scan the file storage.
 
 // origins returns a set that matches the blob and folder names generated for the batch's customers.
-func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.NameOwnerSet, error) {
+func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.StorageOwnerSet, error) {
 	var storeRow rows.StoreInfo
 	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)
 
-	set := files.NewNameOwnerSet(c.Provider)
+	set := files.NewStorageOwnerSet(c.Provider)
 	for _, w := range batch {
 		// If the store has lost writes, it may have no record that the customer joined again. The customer's newer files then
 		// look like orphans, but must be kept.

@@ -266,7 +266,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 		if err != nil {
 			return err
 		}
-		f.Blob = NameOwnerFor(t, s.Provider, at.Holder).NewName()
+		f.Blob = StorageOwnerFor(t, s.Provider, at.Holder).NewName()
 		cleanupJob = t.ScheduleJob(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.LimitSize(room, errOverQuota)

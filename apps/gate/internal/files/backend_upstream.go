@@ -168,7 +168,7 @@ func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.FileLocation)
 		return false, err
 	}
 
-	found, err := p.Vault.HasExactName(ctx, at.Path+"/", at.Name)
+	found, err := p.Vault.HasEntryWithExactName(ctx, at.Path+"/", at.Name)
 	if err == nil && !found {
 		return false, p.verify(ctx)
 	}

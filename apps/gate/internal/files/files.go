@@ -23,7 +23,7 @@ import (
 type Service struct {
 	Store   rows.Store
 	Backend Backend
-	Access  *grants.Checker
+	Access  *grants.AccessChecker
 	Now     func() time.Time
 	Limits  AppendLimits
 }
@@ -58,7 +58,7 @@ func (fs *Service) Append(ctx context.Context, a *grants.Access, name string,
 	if err := body.LimitSize(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.Watch(fs.Access.NewTransferChecks(ctx, a)) // aborts the upload if the grant ends
+	body.SetAccessChecks(fs.Access.NewReauthorizationFuncs(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
 		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.FileExtension()

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NameOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The owner is encoded
+// StorageOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The owner is encoded
 // in the object's name, so that an erasure finds a customer's objects even if the store has lost the rows that refer to them. A
 // name has 26 characters:
 //
@@ -19,7 +19,7 @@ import (
 //
 // A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so two
 // names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
-type NameOwner struct {
+type StorageOwner struct {
 	Provider registry.ID
 	Customer string // a hash of the passport (rows.PassportAlias); empty matches any
 	Period   string // a hash of the passport and the time of joining; empty matches any
@@ -36,21 +36,21 @@ const (
 
 var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
-// NameOwnerFor returns the NameOwner for a holder's new blobs and folders.
-func NameOwnerFor(t *rows.Txn, provider, holder registry.ID) NameOwner {
-	return NameOwner{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
+// StorageOwnerFor returns the StorageOwner for a holder's new blobs and folders.
+func StorageOwnerFor(t *rows.Txn, provider, holder registry.ID) StorageOwner {
+	return StorageOwner{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).JournalAlias(holder)}
 }
 
 // NewName returns a new random name that encodes this owner. All fields of o must be set.
-func (o NameOwner) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
+func (o StorageOwner) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
 // Matches reports whether a name encodes this owner.
-func (o NameOwner) Matches(name string) bool {
+func (o StorageOwner) Matches(name string) bool {
 	return storage.CheckBlobName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
 }
 
 // extend appends the hash of each field to the random characters in name, and stops at the first empty field.
-func (o NameOwner) extend(name string) string {
+func (o StorageOwner) extend(name string) string {
 	parts := []struct {
 		text  string
 		chars int
@@ -66,27 +66,27 @@ func (o NameOwner) extend(name string) string {
 	return name
 }
 
-// NameOwnerSet matches names against many owners that have the same provider.
-type NameOwnerSet struct {
+// StorageOwnerSet matches names against many owners that have the same provider.
+type StorageOwnerSet struct {
 	provider registry.ID
 	periods  map[string][]string // by customer
 }
 
-func NewNameOwnerSet(provider registry.ID) NameOwnerSet {
-	return NameOwnerSet{provider: provider, periods: map[string][]string{}}
+func NewStorageOwnerSet(provider registry.ID) StorageOwnerSet {
+	return StorageOwnerSet{provider: provider, periods: map[string][]string{}}
 }
 
-func (s NameOwnerSet) Empty() bool { return len(s.periods) == 0 }
+func (s StorageOwnerSet) Empty() bool { return len(s.periods) == 0 }
 
-// Add adds an owner with the given NameOwner.Customer and NameOwner.Period. An empty period matches any period.
-func (s NameOwnerSet) Add(customer, period string) {
+// Add adds an owner with the given StorageOwner.Customer and StorageOwner.Period. An empty period matches any period.
+func (s StorageOwnerSet) Add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }
 
 // Matches reports whether a name encodes one of the owners. Each name has its own salt, so every call computes one hash per
 // customer. That loop is hot, so it avoids allocations.
-func (s NameOwnerSet) Matches(name string) bool {
-	if !(NameOwner{Provider: s.provider}).Matches(name) {
+func (s StorageOwnerSet) Matches(name string) bool {
+	if !(StorageOwner{Provider: s.provider}).Matches(name) {
 		return false
 	}
 
@@ -103,7 +103,7 @@ func (s NameOwnerSet) Matches(name string) bool {
 		}
 
 		for _, period := range periods {
-			if (NameOwner{s.provider, customer, period}).Matches(name) {
+			if (StorageOwner{s.provider, customer, period}).Matches(name) {
 				return true
 			}
 		}

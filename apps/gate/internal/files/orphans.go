@@ -17,14 +17,14 @@ import (
 )
 
 // This file finds stored data that no row refers to. Rows refer to blobs (the contents of files), or to customers' folders at an
-// upstream. The names of both contain hashes that identify the customer: see NameOwner.
+// upstream. The names of both contain hashes that identify the customer: see StorageOwner.
 
 // Orphan is a blob, or a customer's folder at an upstream, that no row refers to. If a restore or a failover rolls the store
 // back, the files stored since then become orphans. So an orphan may be a customer's only copy of a file.
 type Orphan struct {
 	Name string `json:"name"` // the blob's name, or the folder's path
 
-	// Traceable is true if the orphan can be attributed to a customer, either by the NameOwner in its name or by a folder claim
+	// Traceable is true if the orphan can be attributed to a customer, either by the StorageOwner in its name or by a folder claim
 	// in the revocation journal. Erasing that customer then removes the orphan.
 	Traceable bool `json:"traceable"`
 }
@@ -139,7 +139,7 @@ func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (found []O
 	}
 
 	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
-		found = append(found, Orphan{name, NameOwner{Provider: o.Provider}.Matches(path.Base(name))})
+		found = append(found, Orphan{name, StorageOwner{Provider: o.Provider}.Matches(path.Base(name))})
 	}
 	return found, nil
 }
@@ -158,9 +158,9 @@ func (o *OrphanFinder) FindByPassport(ctx context.Context, passport registry.ID)
 	return o.Find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// ofPassport returns the orphans whose names match the passport's NameOwner, plus any unused folders reserved for that passport.
+// ofPassport returns the orphans whose names match the passport's StorageOwner, plus any unused folders reserved for that passport.
 func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	found, err := o.Find(ctx, NameOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
+	found, err := o.Find(ctx, StorageOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
 	if err != nil {
 		return nil, err
 	}

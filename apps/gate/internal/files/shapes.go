@@ -18,10 +18,10 @@ import (
 // purchase/current.ndjson. The gate therefore filters by name, and never reads content. Permission.Shows reports whether a grant
 // covers a name.
 
-// ServeFilteredByShape serves a GET or HEAD under a grant that is limited to certain shapes (record types). Files outside the
+// ServeOnlyGrantedShapes serves a GET or HEAD under a grant that is limited to certain shapes (record types). Files outside the
 // permission p appear not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be
 // filtered.
-func ServeFilteredByShape(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, p grant.Permission) error {
+func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.IsFolder() {
 		if !p.Shows(at.Name) {

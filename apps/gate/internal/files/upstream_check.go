@@ -130,9 +130,9 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 	})
 }
 
-// RecordExistenceOfFirstFolders calls RecordFolderExistence for the first few customers' folders. This initialises a store from an earlier release,
+// SeedFolderExistenceRecords calls RecordFolderExistence for the first few customers' folders. This initialises a store from an earlier release,
 // which recorded no upstream folders.
-func (u UpstreamFolders) RecordExistenceOfFirstFolders(ctx context.Context) {
+func (u UpstreamFolders) SeedFolderExistenceRecords(ctx context.Context) {
 	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolderExistence
 	for _, e := range first {
 		const expected = true

@@ -38,7 +38,7 @@ type AcceptanceSubmitter struct {
 // A private strand gets no acceptance. The holder's record hides which provider stores such a strand, and an acceptance logged
 // seconds after the strand was added would reveal the provider.
 func (ar *AcceptanceSubmitter) accept(ctx context.Context, holder *lookups.ResolvedRecord, p *rows.Folder) error {
-	listed := p.StrandInRecord(holder.Record)
+	listed := p.FindRegisteredStrand(holder.Record)
 	if listed == nil || !listed.Public {
 		return nil
 	}

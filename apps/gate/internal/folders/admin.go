@@ -199,7 +199,7 @@ func (ps *Service) checkFree(t *rows.Txn, passport registry.ID, folder string) e
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
 			folder)
 	}
-	return ps.Invitations.CheckFolderNotInInvitation(t, folder)
+	return ps.Invitations.CheckFolderNotReserved(t, folder)
 }
 
 // claim records in the revocation journal that an upstream folder belongs to a passport. It fails if the journal assigns the
@@ -344,7 +344,7 @@ func errLeftovers(folder string) error {
 func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound
-		for _, c := range t.OverlappingReservedClaims(folder) {
+		for _, c := range t.FindOverlappingReservations(folder) {
 			if c.Folder != rows.UpstreamFolderAlias(folder) || checkFolder(folder) != nil {
 				continue
 			}

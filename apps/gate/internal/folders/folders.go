@@ -79,7 +79,7 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, i
 		// The folder will be at the upstream. Encode the customer in its name, so that erasing the customer finds the folder even
 		// if the store loses this row.
 		if ps.Moves.Upstream {
-			p.Path = rows.GeneratedPathPrefix + "/" + files.NameOwnerFor(t, ps.Provider.ID, holder.ID).NewName()
+			p.Path = rows.GeneratedPathPrefix + "/" + files.StorageOwnerFor(t, ps.Provider.ID, holder.ID).NewName()
 		}
 		a := t.Account(holder.ID)
 		if err := ps.Invitations.AdmitCustomer(t, holder.ID, a, r.Invitation); err != nil {
@@ -147,7 +147,7 @@ func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.Resolved
 
 		// A move to another vault freezes the folder. Unfreeze it if the record still points to the folder, as happens when a
 		// recovery has undone the move.
-		if p.StrandInRecord(holder.Record) != nil || strand.In(holder.Record) {
+		if p.FindRegisteredStrand(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
 		}
 
@@ -319,7 +319,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 	if len(p.Strands) > 0 { // the record may list its strand by now
 		holder := ps.Lookups.Get(ctx, p.Holder)
 		err := lookups.RequireProved(holder.PartyIfFresh(lookups.MaxProofAge, ps.Now()))
-		if err != nil || p.StrandInRecord(holder.Record) != nil {
+		if err != nil || p.FindRegisteredStrand(holder.Record) != nil {
 			return err
 		}
 	}
@@ -347,7 +347,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 		ownFolders := t.FoldersOf(holder.ID)
 
 		// The Lost field lists the periods in which the store lost writes that may concern this holder.
-		all = vault.Holder{Lost: rollback.ReadLossHistory(t).LostSpansFor(ownFolders, ps.Now())}
+		all = vault.Holder{Lost: rollback.ReadLossHistory(t).DataLossPeriodsFor(ownFolders, ps.Now())}
 		for _, p := range ownFolders {
 			if p.Deleted != "" {
 				continue
@@ -356,7 +356,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 			shown := holderView(&p, holder.Party)
 
 			// Show the disclosure of the strand that is in the record, or else the newest disclosure.
-			s := p.StrandInRecord(holder.Record)
+			s := p.FindRegisteredStrand(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]
 			}

@@ -205,7 +205,7 @@ func holderView(p *rows.Folder, holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {
 		state = vault.Unknown
-	} else if p.StrandInRecord(holder.Record) != nil {
+	} else if p.FindRegisteredStrand(holder.Record) != nil {
 		state = vault.Ready
 	}
 

@@ -49,8 +49,8 @@ func theftsOf(ring registry.Keyring) string {
 	return rows.HashedAlias(thefts...)
 }
 
-// StoreScans returns the pass over all folders, and the pass that retries its failures.
-func (r *AcceptanceRenewer) StoreScans() []storewalk.Pass {
+// BackgroundScans returns the pass over all folders, and the pass that retries its failures.
+func (r *AcceptanceRenewer) BackgroundScans() []storewalk.Pass {
 	all := storewalk.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []storewalk.Stage {
 		return []storewalk.Stage{storewalk.NewPrefixStage(r.Store, rows.PrefixHolderFolder, r.visit)}
@@ -124,7 +124,7 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 		return nil
 	}
 
-	holder := *r.Lookups.ResolveForStoreScan(ctx, p.Holder)
+	holder := *r.Lookups.ResolveForBackgroundScan(ctx, p.Holder)
 	if err := lookups.RequireProved(holder.Party); err != nil || holder.IsGone() {
 		return err
 	}

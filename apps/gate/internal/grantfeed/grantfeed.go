@@ -26,22 +26,22 @@ import (
 type Feed struct {
 	Store  rows.Store
 	Guard  *rollback.Guard
-	Access *grants.Checker
+	Access *grants.AccessChecker
 	Now    func() time.Time
 	Log    *slog.Logger
 }
 
-// CountPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
-// kept, and CountAllPendingChanges retries it.
-func (nf *Feed) CountPendingChanges(ctx context.Context, key string, _ <-chan struct{}) {
+// ProcessPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
+// kept, and ProcessAllPendingChanges retries it.
+func (nf *Feed) ProcessPendingChanges(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
 	timeutil.Sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
-// CountAllPendingChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.
-func (nf *Feed) CountAllPendingChanges(ctx context.Context) error {
+// ProcessAllPendingChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.
+func (nf *Feed) ProcessAllPendingChanges(ctx context.Context) error {
 	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
@@ -82,12 +82,12 @@ func (nf *Feed) count(ctx context.Context, key string) error {
 func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n int64) {
 	t.Lock(string(company))
 	list := rows.PrefixGrantFeed + string(company)
-	var row rows.ChangeCount
+	var row rows.GrantChangeCount
 	if t.Get(rows.PrefixChangeCount+string(name), &row) {
 		t.Delete(list + "/" + row.Cursor)
 	}
 
-	row = rows.ChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
+	row = rows.GrantChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
 	t.Put(rows.PrefixChangeCount+string(name), row)
 	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
 	t.QueueNotification(company)

@@ -22,9 +22,9 @@ import (
 // is stored in a folder, which the grant names by its path. A grant is valid only while the gate has registry proofs for the
 // records of the holder, the company and the provider.
 
-// Checker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
+// AccessChecker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
 // with a receipt.
-type Checker struct {
+type AccessChecker struct {
 	Store    rows.Store
 	Guard    *rollback.Guard
 	Lookups  *lookups.Resolver
@@ -48,7 +48,7 @@ type Access struct {
 // Authorize checks an action on one strand of a grant. The choose callback picks the strand's path from the grant's paths. If the
 // action is empty, Authorize checks only that the grant is valid. The key is the public key with which the client obtained its
 // token.
-func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
+func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*Access, error) {
 	if held := ac.BlockErr.Load(); held != nil {
 		return nil, *held
@@ -78,7 +78,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 		switch p := (rows.Folder{}); {
 		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
-			p = t.FolderWithAllStrands(content.Iss)
+			p = t.MergeStrandsIntoOneFolder(content.Iss)
 			f.Strands = p.StrandsForGrantCheck()
 		case rows.GetCached(t, rows.PrefixStrandFolder+f.Path, &p) && p.BelongsTo(content.Iss):
 			f.Strands = p.StrandsForGrantCheck()
@@ -99,7 +99,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 
 	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.PartyIfFresh(maxAge, f.Now)
-	f.Holder = ac.Lookups.GetNotOlderThan(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
+	f.Holder = ac.Lookups.GetAtLeastStoredVersion(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
 	if !content.Open() {
 		company := ac.Lookups.Get(ctx, content.Grantee.ID)
 		f.Grantee = ac.Lookups.RefreshIfEpochBelow(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)
@@ -113,8 +113,8 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// NewPathChooser returns a "choose" callback for Authorize. The callback picks the grant path that contains the route.
-func NewPathChooser(route string) func([]string) string {
+// NewGrantPathMatcher returns a "choose" callback for Authorize. The callback picks the grant path that contains the route.
+func NewGrantPathMatcher(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
 			if rest, ok := strings.CutPrefix(route, path); ok && strings.HasPrefix(rest, "/") {
@@ -133,7 +133,7 @@ var ErrNoToken = grant.Errorf(vault.Unauthorised,
 const maxOpenGrants = 8
 
 // AuthorizeAnonymousRead finds an open grant (a grant to anyone) that allows reading the route without a token.
-func (ac *Checker) AuthorizeAnonymousRead(ctx context.Context, route string) (*Access, error) {
+func (ac *AccessChecker) AuthorizeAnonymousRead(ctx context.Context, route string) (*Access, error) {
 	var open []rows.KeyValue[rows.RawValue]
 	err := ac.Store.View(ctx, func(t *rows.Txn) error {
 		for path := range rows.PathPrefixes(route) {
@@ -150,7 +150,7 @@ func (ac *Checker) AuthorizeAnonymousRead(ctx context.Context, route string) (*A
 	refusal := error(ErrNoToken)
 	for _, e := range open {
 		const noTokenKey = ""
-		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, NewPathChooser(route))
+		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, NewGrantPathMatcher(route))
 		if err == nil {
 			return a, nil
 		}
@@ -161,7 +161,7 @@ func (ac *Checker) AuthorizeAnonymousRead(ctx context.Context, route string) (*A
 
 // ReauthorizeInTxn repeats the check inside a transaction, since other requests may have changed the rows. If the caller has locked the
 // holder's passport, no revocation or other access can come between this check and the receipt.
-func (ac *Checker) ReauthorizeInTxn(t *rows.Txn, a *Access) error {
+func (ac *AccessChecker) ReauthorizeInTxn(t *rows.Txn, a *Access) error {
 	a.Row = rows.Grant{}
 	a.Facts.Accesses = grant.Accesses{}
 	rows.GetCached(t, rows.PrefixGrant+string(a.Name), &a.Row)
@@ -173,12 +173,12 @@ func (ac *Checker) ReauthorizeInTxn(t *rows.Txn, a *Access) error {
 }
 
 // PresignReceipt signs an access's receipt before the transaction starts. The caller passes the result in rows.Txn.Presigned.
-func (ac *Checker) PresignReceipt(a *Access, c grant.ReceiptContent) (*grant.Receipt, error) {
+func (ac *AccessChecker) PresignReceipt(a *Access, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return ac.Receipts.presign(a.Name, &a.Row, c)
 }
 
 // RecordAccess counts a new access under the grant, and stores and returns its receipt.
-func (ac *Checker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptContent) (string, error) {
+func (ac *AccessChecker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptContent) (string, error) {
 	accesses := a.Facts.Accesses.Add(a.Facts.Action, a.Row.Content.Frequency, a.Facts.Now)
 	t.Put(a.accessesKey(), accesses)
 	c.Path = a.Facts.Path
@@ -190,7 +190,7 @@ func (ac *Checker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptContent) 
 //
 // Among parallel reads under one grant, only one signs a receipt at a time. A waiting read reuses that receipt if it is for the
 // same strand, and otherwise signs the next receipt in the chain.
-func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
+func (ac *AccessChecker) RecordRead(ctx context.Context, a *Access) error {
 	for !a.Facts.Accesses.Reading(ac.Now()) {
 		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
 			return err
@@ -213,7 +213,7 @@ func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
 }
 
 // refresh repeats the check against the current rows.
-func (ac *Checker) refresh(ctx context.Context, a *Access) error {
+func (ac *AccessChecker) refresh(ctx context.Context, a *Access) error {
 	return ac.Guard.ReadFromVerifiedStore(ctx, func() error {
 		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.ReauthorizeInTxn(t, a) })
 	})
@@ -224,7 +224,7 @@ const storeReceiptTimeout = 30 * time.Second
 
 // signRead signs and stores the receipt of a read, unless another read has just done so. It signs before it takes the
 // holder's lock, so that the lock is held briefly.
-func (ac *Checker) signRead(ctx context.Context, a *Access) error {
+func (ac *AccessChecker) signRead(ctx context.Context, a *Access) error {
 	if err := ac.refresh(ctx, a); err != nil || a.Facts.Accesses.Reading(a.Facts.Now) {
 		return err
 	}
@@ -248,9 +248,9 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// NewTransferChecks returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
+// NewReauthorizationFuncs returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
 // has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
-func (ac *Checker) NewTransferChecks(ctx context.Context, a *Access) (ended, allowed func() error) {
+func (ac *AccessChecker) NewReauthorizationFuncs(ctx context.Context, a *Access) (ended, allowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path
 	key := a.Facts.TokenKey

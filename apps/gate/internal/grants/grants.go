@@ -39,8 +39,8 @@ type Limits struct {
 	Deposits int64 // the maximum number of new grants per day
 }
 
-// Deposit stores a holder's grant, and returns its first receipt. The result "known" is true if the grant was already stored.
-func (gs *Service) Deposit(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
+// StoreGrant stores a holder's grant, and returns its first receipt. The result "known" is true if the grant was already stored.
+func (gs *Service) StoreGrant(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
 	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
 	case g.Iss != holder.ID:
@@ -154,15 +154,15 @@ func (gs *Service) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 func (gs *Service) grantedFolders(ctx context.Context, holder *lookups.ResolvedRecord, g *grant.Grant) (all []rows.Folder, _ error) {
 	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
-			all = []rows.Folder{t.FolderWithAllStrands(holder.ID)}
-			if all[0].StrandInRecord(holder.Record) == nil {
+			all = []rows.Folder{t.MergeStrandsIntoOneFolder(holder.ID)}
+			if all[0].FindRegisteredStrand(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
 		}
 
 		for _, path := range g.Paths {
 			p, ok := t.FolderOf(holder.ID, path)
-			if !ok || p.StrandInRecord(holder.Record) == nil {
+			if !ok || p.FindRegisteredStrand(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours,
 					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
 			}

@@ -89,7 +89,7 @@ func (gs *Service) RevokeAll(ctx context.Context, holder registry.ID, path strin
 
 // revokeOne revokes a grant. If the signer is down, a job signs the receipt later.
 func (gs *Service) revokeOne(ctx context.Context, name grant.Name) error {
-	_, err := gs.End(ctx, journal.GrantEnding{Grant: name})
+	_, err := gs.EndGrant(ctx, journal.GrantEnding{Grant: name})
 	if errors.Is(err, errEndedUnsigned) {
 		return nil
 	}
@@ -182,11 +182,11 @@ func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name gran
 // qualifies.
 func listsStrand(t *rows.Txn, record *registry.Record, g *grant.Content, path string) bool {
 	if g.LinksAlone() {
-		all := t.FolderWithAllStrands(g.Iss)
-		return all.StrandInRecord(record) != nil
+		all := t.MergeStrandsIntoOneFolder(g.Iss)
+		return all.FindRegisteredStrand(record) != nil
 	}
 	return slices.ContainsFunc(g.Paths, func(granted string) bool {
 		p, ok := t.FolderOf(g.Iss, granted)
-		return ok && (path == AllFolders || path == granted) && p.StrandInRecord(record) != nil
+		return ok && (path == AllFolders || path == granted) && p.FindRegisteredStrand(record) != nil
 	})
 }

@@ -44,7 +44,7 @@ func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, e
 
 	// The first attempt ends the grant even if the signer is busy. Retry to get the receipt too, because the company learns of
 	// the ending only from the receipt.
-	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.IfErrorIs(errEndedUnsigned)}
+	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.ErrorMatcher(errEndedUnsigned)}
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
 }
 
@@ -101,13 +101,13 @@ func checkInTime(next, old *grant.Content) error {
 	return nil
 }
 
-// End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt was
+// EndGrant permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt was
 // signed with a key that is no longer valid.
-func (gs *Service) End(ctx context.Context, ending journal.GrantEnding) (receipt string, _ error) {
+func (gs *Service) EndGrant(ctx context.Context, ending journal.GrantEnding) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
 
-// endFor is like End, but also takes the actor: the client that requested the ending, or empty. If the actor is the grant's
+// endFor is like EndGrant, but also takes the actor: the client that requested the ending, or empty. If the actor is the grant's
 // company, the company gets no notice of the ending.
 func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
 	var row rows.Grant
@@ -234,7 +234,7 @@ func (gs *Service) ReissueFinalReceipts(ctx context.Context, list []vault.Held) 
 		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.Provider.Identity().KeyID {
 			continue
 		}
-		receipt, err := gs.End(ctx, journal.GrantEnding{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
+		receipt, err := gs.EndGrant(ctx, journal.GrantEnding{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
 		if err != nil {
 			return
 		}

@@ -25,9 +25,9 @@ const (
 	issuerRecheckTimeout = 5 * time.Second
 )
 
-// Issuers chooses which of the provider's URLs (OAuth issuers) serves a request. Call its methods only once Provider.Identity is
+// IssuerSelector chooses which of the provider's URLs (OAuth issuers) serves a request. Call its methods only once Provider.Identity is
 // known.
-type Issuers struct {
+type IssuerSelector struct {
 	provider *Provider
 
 	lock      chan struct{} // a mutex, held by the one request that refreshes the record
@@ -35,12 +35,12 @@ type Issuers struct {
 	cause     string        // the unknown address that triggered the last lookup
 }
 
-func NewIssuers(pv *Provider) *Issuers {
-	return &Issuers{provider: pv, lock: make(chan struct{}, 1)}
+func NewIssuerSelector(pv *Provider) *IssuerSelector {
+	return &IssuerSelector{provider: pv, lock: make(chan struct{}, 1)}
 }
 
 // served returns the issuers that are valid now, with the current issuer first.
-func (s *Issuers) served() []Issuer {
+func (s *IssuerSelector) served() []Issuer {
 	self := s.provider.Identity()
 	if self.Former != "" && s.provider.Now().Before(self.FormerUntil.Time()) {
 		return self.issuers
@@ -49,7 +49,7 @@ func (s *Issuers) served() []Issuer {
 }
 
 // ForRequest returns the issuer that a request is addressed to, or else the current issuer.
-func (s *Issuers) ForRequest(r *http.Request) Issuer {
+func (s *IssuerSelector) ForRequest(r *http.Request) Issuer {
 	host := canonicalHost(r.Host)
 	path := r.URL.Path
 	isMetadata := strings.HasPrefix(path, vault.WellKnown)
@@ -104,7 +104,7 @@ func suggestsLongerBase(route string) bool {
 }
 
 // ForAudience returns a client assertion's audience if that is a valid issuer, and otherwise the current issuer.
-func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
+func (s *IssuerSelector) ForAudience(ctx context.Context, audience string) string {
 	named := func(i Issuer) bool { return i.URL == audience }
 	if audience != "" && !slices.ContainsFunc(s.served(), named) {
 		s.recheck(ctx, audience)
@@ -119,7 +119,7 @@ func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 
 // recheck refreshes the provider's record because a client has used an unknown address. The cause argument is that address.
 // Anybody can trigger a recheck, so lookups are at least a second apart, and waiting requests share one lookup.
-func (s *Issuers) recheck(ctx context.Context, cause string) {
+func (s *IssuerSelector) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Lookups.lastFailure(pv.ID.Country())
 	if failure != nil && failure.Kind == resolver.Unreachable { // Provider.RefreshRecord notices when the registry is back

@@ -183,14 +183,14 @@ func NewRateLimiter(perSecond, burstSeconds float64) *limit.RateLimiter {
 	return limit.NewRateLimiter(perSecond, max(perSecond*burstSeconds, 1))
 }
 
-// ChargeRateLimit charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
+// ConsumeRateLimitToken charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
 // long the address must wait.
-func (ps *Resolver) ChargeRateLimit(from limit.Source) time.Duration {
+func (ps *Resolver) ConsumeRateLimitToken(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
-// AllowLookup charges the address like ChargeRateLimit, and reports whether the query is allowed.
-func (ps *Resolver) AllowLookup(from limit.Source) bool { return ps.ChargeRateLimit(from) == 0 }
+// AllowLookup charges the address like ConsumeRateLimitToken, and reports whether the query is allowed.
+func (ps *Resolver) AllowLookup(from limit.Source) bool { return ps.ConsumeRateLimitToken(from) == 0 }
 
 // Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
 func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
@@ -225,9 +225,9 @@ func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecor
 	return ps.Get(ctx, id)
 }
 
-// GetNotOlderThan is like Get, but never returns a record older than the version stored in the given account. That version is the
+// GetAtLeastStoredVersion is like Get, but never returns a record older than the version stored in the given account. That version is the
 // newest that any of the provider's gates has seen. An older record could still list a key that the owner has since removed.
-func (ps *Resolver) GetNotOlderThan(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
+func (ps *Resolver) GetAtLeastStoredVersion(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
 	p := ps.Get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(a) }
 	if !behind() {
@@ -341,9 +341,9 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 	return p
 }
 
-// ResolveForStoreScan looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
+// ResolveForBackgroundScan looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
 // does not write an unchanged record to the store, and does not add the record to the cache that requests use.
-func (ps *Resolver) ResolveForStoreScan(ctx context.Context, id registry.ID) *ResolvedRecord {
+func (ps *Resolver) ResolveForBackgroundScan(ctx context.Context, id registry.ID) *ResolvedRecord {
 	select {
 	case <-ps.turns:
 	case <-ctx.Done():
@@ -396,7 +396,7 @@ func (ps *Resolver) RemoveFromCaches(id registry.ID) error {
 	return ps.resolver.Forget(id)
 }
 
-func (ps *Resolver) FollowLag() map[registry.Country]time.Duration {
+func (ps *Resolver) RegistryLogLag() map[registry.Country]time.Duration {
 	return ps.resolver.FollowLag()
 }
 

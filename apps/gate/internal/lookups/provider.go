@@ -60,14 +60,14 @@ func (pv *Provider) RestoreIdentity(last rows.Identity) {
 	pv.self.Store(newProvedIdentity(last, pv.Key, time.Time{}))
 }
 
-// LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
-func (pv *Provider) LastRecord() *ResolvedRecord { return pv.lastProved.Load() }
+// LastProvedRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
+func (pv *Provider) LastProvedRecord() *ResolvedRecord { return pv.lastProved.Load() }
 
 // NowLowerBound returns the earlier of two times: the gate's clock, and the time of the provider's last registry proof. Before
 // the first proof, it returns rows.DueImmediately. All deletions on expiry use this time, so a single wrong clock cannot delete
 // anything early. It does not wait for a registry.
 func (pv *Provider) NowLowerBound() time.Time {
-	p := pv.LastRecord()
+	p := pv.LastProvedRecord()
 	if p == nil || p.asOf.IsZero() {
 		return rows.DueImmediately
 	}
@@ -81,7 +81,7 @@ func (pv *Provider) NowLowerBound() time.Time {
 // this time, so a slow clock cannot shorten it.
 func (pv *Provider) NowUpperBound() time.Time {
 	now := pv.Now()
-	if p := pv.LastRecord(); p != nil && p.asOf.After(now) {
+	if p := pv.LastProvedRecord(); p != nil && p.asOf.After(now) {
 		return p.asOf
 	}
 	return now
@@ -125,7 +125,7 @@ func (pv *Provider) RefreshRecord(ctx context.Context) {
 	}
 	_, _ = pv.Record(ctx)
 
-	p := pv.LastRecord()
+	p := pv.LastProvedRecord()
 	if p == nil {
 		return
 	}

@@ -68,8 +68,8 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// StoreScans returns the maintenance tasks that scan the whole store.
-func (m *Sweeper) StoreScans() []storewalk.Pass {
+// BackgroundScans returns the maintenance tasks that scan the whole store.
+func (m *Sweeper) BackgroundScans() []storewalk.Pass {
 	expiry := storewalk.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []storewalk.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last storewalk.PassState) (string, error) {
 		now := m.Provider.NowLowerBound()
@@ -78,7 +78,7 @@ func (m *Sweeper) StoreScans() []storewalk.Pass {
 		}
 		return "", nil
 	}
-	return append(m.Cleanup.StoreScans(), m.Meter.MonthlyStorageScan(), expiry)
+	return append(m.Cleanup.BackgroundScans(), m.Meter.MonthlyStorageScan(), expiry)
 }
 
 func (m *Sweeper) expiryStages() []storewalk.Stage {
@@ -273,7 +273,7 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 		if err := m.Provider.RequireIdentity(ctx); err != nil {
 			return err
 		}
-		_, err := m.Grants.End(ctx, ending)
+		_, err := m.Grants.EndGrant(ctx, ending)
 		return err
 	}
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")

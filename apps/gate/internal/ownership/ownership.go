@@ -44,13 +44,13 @@ func IsDeletionBlocked(err error) bool {
 	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
 }
 
-// CopyFlagRow flags a store as a copy, for example after a restore. Promotion deletes the row.
-type CopyFlagRow struct {
+// CopiedStoreRow flags a store as a copy, for example after a restore. Promotion deletes the row.
+type CopiedStoreRow struct {
 	// Heir is the ID of the revocation journal that was used when the store was migrated. The store is promoted when a gate
 	// starts with that journal.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool   `cbor:",omitempty"` // written by MarkAsCopyIfBehindHeartbeat, not by a restore
+	Behind bool   `cbor:",omitempty"` // written by DetectAndFlagCopiedStore, not by a restore
 	Branch string `cbor:",omitempty"` // the copy's random name, set only if Behind is true; a restored store has a new ID instead
 }
 
@@ -111,7 +111,7 @@ func (o *DeletionGuard) checkMayDeleteLocally(ctx context.Context) error {
 // requireOriginal returns an error if the store is a copy, may be one, or cannot be read.
 func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 	return o.Store.View(ctx, func(t *rows.Txn) error {
-		var row CopyFlagRow
+		var row CopiedStoreRow
 		isCopy := t.Get(rows.KeyCopy, &row)
 		switch {
 		case isCopy && row.Behind:
@@ -148,7 +148,7 @@ func (o *DeletionGuard) awaitListing(ctx context.Context) {
 }
 
 func branchOf(t *rows.Txn, storeID, journal string) string {
-	var row CopyFlagRow
+	var row CopiedStoreRow
 	switch {
 	case !rollback.IsStoreOwner(t, storeID, journal):
 		return journal
@@ -190,25 +190,25 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddStoreOwners(t, storeID, journal, branch)
 }
 
-// MarkAsCopyIfBehindHeartbeat flags the store as a copy if its database was copied together with the journal. A gate on such a
+// DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. A gate on such a
 // copy is listed as an owner, but its store lacks the commit named in m, the bucket's heartbeat.
 //
 // Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
-func MarkAsCopyIfBehindHeartbeat(t *rows.Txn, storeID, journal string, m Heartbeat) {
+func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	if m.store != storeID || !rollback.IsStoreOwner(t, storeID, journal) {
 		return
 	}
 
-	var row CopyFlagRow
+	var row CopiedStoreRow
 	t.Get(rows.KeyCopy, &row)
 	if !row.Behind && rollback.StoredCommitStamp(t, m.journal) < m.stamp {
-		t.Put(rows.KeyCopy, CopyFlagRow{Behind: true, Branch: rows.RandomName()})
+		t.Put(rows.KeyCopy, CopiedStoreRow{Behind: true, Branch: rows.RandomName()})
 	}
 }
 
 // PromoteIfMigrated promotes a migrated store if the migration used the given journal.
 func PromoteIfMigrated(t *rows.Txn, storeID, journal string) {
-	var row CopyFlagRow
+	var row CopiedStoreRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
 		promoteStore(t, storeID, journal)
 	}

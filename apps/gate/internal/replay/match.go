@@ -68,7 +68,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 			return err
 		}
 		// A customer who joined under an earlier release may have no row with the time of joining.
-		return m.addRow(accounts.CustomerRow{}.Alias(registry.ID(id)), rows.PrefixCustomer+id)
+		return m.addRow(accounts.CustomerRow{}.JournalAlias(registry.ID(id)), rows.PrefixCustomer+id)
 	})
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 
 	if m.erases {
 		err := rows.EachUndamaged(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
-			return m.addRow(c.Alias(registry.ID(id)), rows.PrefixCustomer+id)
+			return m.addRow(c.JournalAlias(registry.ID(id)), rows.PrefixCustomer+id)
 		})
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 
 	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
 		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.RawValue) error {
-			return m.addRow(accounts.InvitationAlias(hash), prefix+hash)
+			return m.addRow(accounts.InvitationJournalAlias(hash), prefix+hash)
 		})
 		if err != nil {
 			return err

@@ -158,7 +158,7 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	err := r.store.View(ctx, func(t *rows.Txn) error {
 		var a rows.Account
 		c := accounts.ReadCustomer(t, passport)
-		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.Alias(passport) != entry.Subject {
+		if !t.Get(rows.PrefixAccount+string(passport), &a) || a.Erasing || c.JournalAlias(passport) != entry.Subject {
 			return nil
 		}
 

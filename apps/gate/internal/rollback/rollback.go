@@ -46,9 +46,9 @@ type LossHistory struct {
 	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
 }
 
-// AddLostSpan records a time span in which writes were lost, and merges it with any overlapping spans. The new span must end
+// AddDataLossPeriod records a time span in which writes were lost, and merges it with any overlapping spans. The new span must end
 // after all recorded spans.
-func (r *LossHistory) AddLostSpan(from, to int64) {
+func (r *LossHistory) AddDataLossPeriod(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
 		to = max(to, r.Lost[last][1])
@@ -92,9 +92,9 @@ func (r LossHistory) waitingSince() (last int64) {
 // for accounts.TrashRetention after the returned time.
 func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// LostSpansFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
+// DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
 // the folders were created after it. A holder without folders gets all spans, since the folders themselves may have been lost.
-func (r LossHistory) LostSpansFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
+func (r LossHistory) DataLossPeriodsFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
@@ -229,7 +229,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 		if firstToNotice {
 			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
-			past.AddLostSpan(from, storeRow.Restored+1)
+			past.AddDataLossPeriod(from, storeRow.Restored+1)
 			storeRow.Tokens = nil // the lost writes may have retired these token secrets
 			t.Put(rows.KeyGate, storeRow)
 		}

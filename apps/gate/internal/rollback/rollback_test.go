@@ -72,7 +72,7 @@ func TestAddLostSpanMergesOverlappingSpans(t *testing.T) {
 		15: {{10, 50}},
 	} {
 		history := LossHistory{Lost: [][2]int64{{10, 20}, {30, 40}}}
-		history.AddLostSpan(from, 50)
+		history.AddDataLossPeriod(from, 50)
 		if !slices.Equal(history.Lost, want) {
 			t.Errorf("with a loss from %d to 50: got %v, want %v", from, history.Lost, want)
 		}

@@ -76,8 +76,8 @@ func (t *Txn) ClaimsOf(passport registry.ID) (held []FolderClaim) {
 	return held
 }
 
-// OverlappingReservedClaims returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
-func (t *Txn) OverlappingReservedClaims(folder string) (all []FolderClaim) {
+// FindOverlappingReservations returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
+func (t *Txn) FindOverlappingReservations(folder string) (all []FolderClaim) {
 	alias := UpstreamFolderAlias(folder)
 	prefixes := []string{alias + "/"}
 	for above := range PathPrefixes(alias) {
@@ -95,7 +95,7 @@ func (t *Txn) OverlappingReservedClaims(folder string) (all []FolderClaim) {
 // ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that
 // folder.
 func (t *Txn) ConflictingClaim(passport registry.ID, folder string) (_ FolderClaim, found bool) {
-	for _, c := range t.OverlappingReservedClaims(folder) {
+	for _, c := range t.FindOverlappingReservations(folder) {
 		if c.Customer != PassportAlias(passport) || c.Folder != UpstreamFolderAlias(folder) {
 			return c, true
 		}

@@ -63,9 +63,9 @@ func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string)
 	return "", ""
 }
 
-// LeftoversAsFolders returns a Folder for each of a passport's PrefixLeftovers rows, with the upstream folder as its path. It
+// UnusedLeftoverFolders returns a Folder for each of a passport's PrefixLeftovers rows, with the upstream folder as its path. It
 // omits upstream folders that are in use again.
-func (t *Txn) LeftoversAsFolders(passport registry.ID) (all []Folder) {
+func (t *Txn) UnusedLeftoverFolders(passport registry.ID) (all []Folder) {
 	for _, e := range t.LeftoverFoldersOf(passport) {
 		if !t.UpstreamFolderInUse(e.Key) {
 			all = append(all, Folder{Holder: passport, Path: e.Key})

@@ -43,7 +43,7 @@ const (
 const (
 	KeyGate           = "!gate"      // StoreInfo; sorts first
 	KeyConsents       = "!ok-losses" // gate.usedConsents
-	KeyCopy           = "!is-copy"   // ownership.CopyFlagRow
+	KeyCopy           = "!is-copy"   // ownership.CopiedStoreRow
 	KeyFilesAt        = "!files-at"  // gate.filesLocation
 	KeyIdentity       = "!identity"  // Identity
 	KeyLoss           = "!loss"      // the time of the last accepted loss of files
@@ -66,7 +66,7 @@ const (
 	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
 	PrefixHolderGrant    = "l/"  // + passport + "/" + grant ID: indexes grants by holder
 	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
-	PrefixChangeCount    = "n/"  // + grant ID: ChangeCount
+	PrefixChangeCount    = "n/"  // + grant ID: GrantChangeCount
 	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes open grants by folder
 	PrefixStrandFolder   = "p/"  // + path: Folder
 	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthlyUsageRow
@@ -199,8 +199,8 @@ func (p Folder) Alias() string {
 	return HashedAlias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
-// StrandInRecord returns the version of the folder's strand that is listed in the registry record, or nil.
-func (p *Folder) StrandInRecord(record *registry.Record) *DisclosedStrand {
+// FindRegisteredStrand returns the version of the folder's strand that is listed in the registry record, or nil.
+func (p *Folder) FindRegisteredStrand(record *registry.Record) *DisclosedStrand {
 	for i := range p.Strands {
 		if p.Strands[i].In(record) {
 			return &p.Strands[i]
@@ -240,12 +240,12 @@ type File struct {
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
 
-	Lost *LostVersionCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
+	Lost *LostFileVersions `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
 }
 
-// LostVersionCounters describes the file versions that the store has lost. It holds the counters of the newest delete and the
+// LostFileVersions describes the file versions that the store has lost. It holds the counters of the newest delete and the
 // newest undelete that the journal records for them.
-type LostVersionCounters struct{ Delete, Undelete int64 }
+type LostFileVersions struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
 func (f *File) FailClosed() { *f = File{} }
@@ -375,10 +375,10 @@ func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
 	return all
 }
 
-// FolderWithAllStrands merges the disclosed strands of all the holder's folders into one Folder without a path. The result is used to
+// MergeStrandsIntoOneFolder merges the disclosed strands of all the holder's folders into one Folder without a path. The result is used to
 // check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's record lists
 // one of these strands.
-func (t *Txn) FolderWithAllStrands(holder registry.ID) (all Folder) {
+func (t *Txn) MergeStrandsIntoOneFolder(holder registry.ID) (all Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
 			all.Strands = append(all.Strands, p.Strands...)

@@ -15,8 +15,8 @@ import (
 // in a row under PrefixUncounted. Afterwards package grantfeed checks these grants in the background, and adds the pending
 // changes to their counts.
 
-// ChangeCount is the number of file changes under a grant.
-type ChangeCount struct {
+// GrantChangeCount is the number of file changes under a grant.
+type GrantChangeCount struct {
 	Count  int64
 	Cursor string // key of the grant's entry in the company's grant feed
 }

@@ -24,9 +24,9 @@ import (
 // using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
 // any of these gates has verified, and the record's version (Seq).
 
-// MaxKeyProofAgeDuringOutage is how old the last proof of a client's keys may be while the client's registry is unreachable.
+// MaxProofAgeDuringOutage is how old the last proof of a client's keys may be while the client's registry is unreachable.
 // Until the proof is that old, the client may still make requests that only revoke or list.
-const MaxKeyProofAgeDuringOutage = 24 * time.Hour
+const MaxProofAgeDuringOutage = 24 * time.Hour
 
 // UnauthenticatedCaller is the sender of a request, before authentication.
 type UnauthenticatedCaller struct {
@@ -46,7 +46,7 @@ type AuthenticatedCaller struct {
 type ProofFreshness int
 
 const (
-	LastProof   ProofFreshness = iota // for revoking and listing: the last proved keys, up to MaxKeyProofAgeDuringOutage old
+	LastProof   ProofFreshness = iota // for revoking and listing: the last proved keys, up to MaxProofAgeDuringOutage old
 	RecentProof                       // for a holder's own data: a proof no older than lookups.MaxProofAge
 	NewProof                          // for storing a strand's description or a grant: query the registry now, if the rate limit allows
 )
@@ -119,7 +119,7 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFres
 		who.ResolvedRecord = tk.Lookups.GetFresh(ctx, b.client)
 	}
 	if who.ResolvedRecord == nil || who.IsOlderThanStoredVersion(who.Account) {
-		who.ResolvedRecord = tk.Lookups.GetNotOlderThan(ctx, b.client, who.Account)
+		who.ResolvedRecord = tk.Lookups.GetAtLeastStoredVersion(ctx, b.client, who.Account)
 	}
 
 	keys := who.PartyIfFresh(lookups.MaxProofAge, tk.Now())
@@ -146,13 +146,13 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFres
 	return who, nil
 }
 
-// lastKeys returns the newest keys that any of the provider's gates has verified within MaxKeyProofAgeDuringOutage. It uses the
+// lastKeys returns the newest keys that any of the provider's gates has verified within MaxProofAgeDuringOutage. It uses the
 // keys stored in the account if this gate's own copy of the record is unproved, or older than the account's.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
-	keys := p.PartyIfFresh(MaxKeyProofAgeDuringOutage, now)
+	keys := p.PartyIfFresh(MaxProofAgeDuringOutage, now)
 	err := lookups.RequireProved(keys)
 
-	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxKeyProofAgeDuringOutage
+	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxProofAgeDuringOutage
 	if storedIsRecent && (err != nil || p.IsOlderThanStoredVersion(a)) {
 		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil

@@ -74,7 +74,7 @@ func (ts *Secrets) change(ctx context.Context, edit func(*rows.StoreInfo)) error
 			row.Thefts = append(row.Thefts, thefts...)
 			row.Tokens = nil
 		}
-		row.Upgrade()
+		row.UpgradeFormat()
 
 		edit(&row)
 		t.Put(rows.KeyGate, row)
@@ -84,7 +84,7 @@ func (ts *Secrets) change(ctx context.Context, edit func(*rows.StoreInfo)) error
 
 // newThefts returns the provider's signing keys that were reported as stolen after the row's secrets were generated.
 func (ts *Secrets) newThefts(row rows.StoreInfo) (keys []jws.Multikey) {
-	own := ts.Provider.LastRecord()
+	own := ts.Provider.LastProvedRecord()
 	if own == nil {
 		return nil
 	}
@@ -159,10 +159,10 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// SaveKnownKeyTheft records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at
+// PersistSecretRevocation records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at
 // other gates and after a restart. It also upgrades the store's format, because a database failover can bring back an old format
 // with a permanent secret.
-func (ts *Secrets) SaveKnownKeyTheft(ctx context.Context) error {
+func (ts *Secrets) PersistSecretRevocation(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {
 		return err

@@ -26,7 +26,7 @@ import (
 type Service struct {
 	Store   rows.Store
 	Lookups *lookups.Resolver
-	Access  *grants.Checker
+	Access  *grants.AccessChecker
 	Now     func() time.Time
 	Secrets *Secrets
 	Guard   *rollback.Guard
@@ -175,7 +175,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := lookups.RequireProved(p.PartyIfFresh(MaxKeyProofAgeDuringOutage, tk.Now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := lookups.RequireProved(p.PartyIfFresh(MaxProofAgeDuringOutage, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -184,13 +184,13 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// A company with an account is first checked against the cached record. A holder's record is always fetched anew: when the
 	// holder replaces a stolen key and signs in, the gate sees the new record and rejects the thief at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.Lookups.GetNotOlderThan(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.Lookups.GetAtLeastStoredVersion(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
 	// Query the registry, unless the client's network address has exceeded its rate limit for such lookups.
-	wait := tk.Lookups.ChargeRateLimit(from)
+	wait := tk.Lookups.ConsumeRateLimitToken(from)
 	if wait == 0 {
 		key, err := verify(tk.Lookups.GetFresh(ctx, a.Client))
 		if err != nil {
@@ -202,7 +202,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// The address is rate-limited, so fall back to the cached record. That works only for a client with an account.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.Lookups.GetNotOlderThan(ctx, a.Client, known))
+		key, err := verify(tk.Lookups.GetAtLeastStoredVersion(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}

@@ -25,9 +25,9 @@ type TransferMonitor struct {
 	unchecked                int64 // bytes transferred since the last check
 }
 
-// Watch starts monitoring. The "ended" function is the cheap per-chunk check, and may be nil. The "allowed" function is the full
+// SetAccessChecks starts monitoring. The "ended" function is the cheap per-chunk check, and may be nil. The "allowed" function is the full
 // access check, which runs once a second.
-func (w *TransferMonitor) Watch(ended, allowed func() error) {
+func (w *TransferMonitor) SetAccessChecks(ended, allowed func() error) {
 	now := time.Now()
 	*w = TransferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
 }
@@ -35,9 +35,9 @@ func (w *TransferMonitor) Watch(ended, allowed func() error) {
 // AddTransferred records that n more bytes were transferred.
 func (w *TransferMonitor) AddTransferred(n int64) { w.unchecked += n }
 
-// RunDueChecks runs the checks that are due before more bytes are transferred. For each chunk, it passes a new deadline to the
+// CheckAccessIfDue runs the checks that are due before more bytes are transferred. For each chunk, it passes a new deadline to the
 // renew function.
-func (w *TransferMonitor) RunDueChecks(renew func(time.Time) error) error {
+func (w *TransferMonitor) CheckAccessIfDue(renew func(time.Time) error) error {
 	now := time.Now()
 	if w.unchecked < ChunkBytes && now.Sub(w.lastCheck) < chunkInterval {
 		return nil

@@ -74,7 +74,7 @@ type Upload struct {
 var ErrFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
 // Begin validates the request's headers, checks the limits, and returns the upload. Before reading, the caller must pass its
-// access checks to Upload.Watch. Afterwards it must call Upload.End.
+// access checks to Upload.SetAccessChecks. Afterwards it must call Upload.End.
 func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*Upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
@@ -174,7 +174,7 @@ func (u *Upload) Read(b []byte) (int, error) {
 
 // checkAndRead runs the checks that are due, and reads from the request body. It blocks, so it must run without mu.
 func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
-	if err := u.RunDueChecks(u.renew); err != nil {
+	if err := u.CheckAccessIfDue(u.renew); err != nil {
 		return 0, err
 	}
 	if newChunk && !u.hasRoom() {

@@ -25,8 +25,8 @@ const (
 // SIGHUPReloadAnnotation is the annotation of a server command that reloads on SIGHUP instead of exiting.
 const SIGHUPReloadAnnotation = "reloads"
 
-// YesHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
-const YesHelpAnnotation = "yes"
+// YesFlagHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
+const YesFlagHelpAnnotation = "yes"
 
 // MayPrompt reports whether c's EffectAnnotation allows it to prompt.
 func MayPrompt(c *cobra.Command) bool {
@@ -37,7 +37,7 @@ func MayPrompt(c *cobra.Command) bool {
 func AddYesFlag(s *program.Session, c *cobra.Command) {
 	if MayPrompt(c) {
 		usage := "answer yes at any prompt; a loss or a grant needs this without a terminal"
-		if also := c.Annotations[YesHelpAnnotation]; also != "" {
+		if also := c.Annotations[YesFlagHelpAnnotation]; also != "" {
 			usage = "answer yes at any prompt, and " + also
 		}
 		c.Flags().BoolVarP(&s.Yes, "yes", "y", false, usage)

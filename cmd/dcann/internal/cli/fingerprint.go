@@ -50,7 +50,7 @@ func keyNamed(s *program.Session, value string) string {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return value // a pipe cannot be read twice
 	}
-	public, _, err := s.Keyring().PublicKey(file)
+	public, _, err := s.Keyring().ResolvePublicKey(file)
 	if err != nil {
 		return value
 	}

@@ -31,7 +31,7 @@ func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
 		next = n.Transport
 	}
 	t, err := next()
-	if n.session.OnCommandLine("retry") { // with DCANN_RETRY, one dead vault would delay every command
+	if n.session.IsFlagOnCommandLine("retry") { // with DCANN_RETRY, one dead vault would delay every command
 		t = n.WithRetries(t)
 	}
 	return gateTransport{t, n}, err

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// outcome records the events of a run that Finish must report, even if the command itself succeeds.
+// outcome records the events of a run that FinishCommand must report, even if the command itself succeeds.
 type outcome struct {
 	typedTrust, typedPassphrase bool // set only by command-line flags, since environment variables may go unused
 	usedPassphrase              atomic.Bool
@@ -20,9 +20,9 @@ type outcome struct {
 	parent                      *Session // see NewIsolatedSession
 }
 
-// RecordTrustAndPassphraseFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before it
+// SaveTrustAndPassphraseFlagState records whether --trust and --passphrase-file are on the command line. The root command calls it before it
 // applies the environment.
-func (s *Session) RecordTrustAndPassphraseFlags(flags *pflag.FlagSet) {
+func (s *Session) SaveTrustAndPassphraseFlagState(flags *pflag.FlagSet) {
 	s.outcome.typedTrust = flags.Changed("trust")
 	s.outcome.typedPassphrase = flags.Changed("passphrase-file")
 }
@@ -68,17 +68,17 @@ func (s *Session) NewIsolatedSession(env map[string]string) *Session {
 		PassphraseFile: s.PassphraseFile, Env: env, outcome: outcome{parent: s}}
 }
 
-// RecordProofFailure records that the proof of an accepted change failed verification. The command continues, so that the user
-// still gets the identifier or the recovery sheet. If --trust is on the command line, Finish then returns an error.
-func (s *Session) RecordProofFailure(cause error) {
+// SetProofFailure records that the proof of an accepted change failed verification. The command continues, so that the user
+// still gets the identifier or the recovery sheet. If --trust is on the command line, FinishCommand then returns an error.
+func (s *Session) SetProofFailure(cause error) {
 	if s.outcome.typedTrust {
 		s.outcome.unproved = cause
 	}
 }
 
-// Finish is called after a command succeeds. It warns about an unused passphrase, and returns any error saved by
-// RecordProofFailure.
-func (s *Session) Finish() error {
+// FinishCommand is called after a command succeeds. It warns about an unused passphrase, and returns any error saved by
+// SetProofFailure.
+func (s *Session) FinishCommand() error {
 	s.WarnOfUnusedPassphrase()
 	if s.outcome.unproved != nil {
 		return fmt.Errorf("the change is made, so do not repeat it, but --trust does not confirm it: %w", s.outcome.unproved)

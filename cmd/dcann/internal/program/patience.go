@@ -50,7 +50,7 @@ func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
 	for {
 		answer, err := t.next.RoundTrip(r)
 		if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || errors.Is(err, ssrf.ErrProhibitedIP) {
-			t.outages.Succeeded(r.URL.Host, r.URL.Host)
+			t.outages.RecordSuccess(r.URL.Host, r.URL.Host)
 			return answer, err
 		}
 		canRepeat := r.Body == nil || r.GetBody != nil

@@ -98,8 +98,8 @@ func (s *Session) IsRetryFlagSet() bool {
 	return s.Retry > 0 || s.Command != nil && s.Command.Flags().Changed("retry")
 }
 
-// OnCommandLine reports whether a flag was given on the command line, and not only in the environment.
-func (s *Session) OnCommandLine(flag string) (typed bool) {
+// IsFlagOnCommandLine reports whether a flag was given on the command line, and not only in the environment.
+func (s *Session) IsFlagOnCommandLine(flag string) (typed bool) {
 	if s.Command != nil {
 		s.Command.Flags().Visit(func(f *pflag.Flag) { typed = typed || f.Name == flag })
 	}
@@ -110,7 +110,7 @@ func (s *Session) OnCommandLine(flag string) (typed bool) {
 // followed by the first argument.
 func (s *Session) RejectFlags(when string, flags ...string) error {
 	for _, flag := range flags {
-		if s.OnCommandLine(flag) {
+		if s.IsFlagOnCommandLine(flag) {
 			return errtag.Usagef("--%s has no effect %s: leave it out", flag, when)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 
 // sharedZone holds a run's latest zone refresh. It is safe for concurrent use.
 type sharedZone struct {
-	optional atomic.Bool // see AwaitZone
+	optional atomic.Bool // see AwaitZoneRefresh
 
 	mu     sync.Mutex
 	latest *zoneRefresh // nil before the first refresh
@@ -63,10 +63,10 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
-// AwaitZone waits for a refresh in progress to end, and ignores its result. It is for commands that write, which need the zone
-// only to verify their proof. AwaitZone stops the refresh from retrying, so that a zone outage cannot delay the removal of a
+// AwaitZoneRefresh waits for a refresh in progress to end, and ignores its result. It is for commands that write, which need the zone
+// only to verify their proof. AwaitZoneRefresh stops the refresh from retrying, so that a zone outage cannot delay the removal of a
 // stolen key.
-func (s *Session) AwaitZone(ctx context.Context) error {
+func (s *Session) AwaitZoneRefresh(ctx context.Context) error {
 	s.zone.optional.Store(true)
 
 	s.zone.mu.Lock()

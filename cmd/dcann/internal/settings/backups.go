@@ -161,7 +161,7 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	if IsNoEncryptionValue(text) {
 		return nil, nil
 	}
-	if IsAgeSecret(text) {
+	if ContainsAgeSecretKey(text) {
 		return nil, errors.New("this is a secret key, which must stay off the server: give its public key, which age-keygen -y prints")
 	}
 
@@ -178,8 +178,10 @@ func IsNoEncryptionValue(text string) bool {
 	return strings.EqualFold(input.TrimSpaceAndQuotes(text), backups.NoEncryption)
 }
 
-// IsAgeSecret reports whether text contains an age secret key, which must never appear in a message.
-func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }
+// ContainsAgeSecretKey reports whether text contains an age secret key, which must never appear in a message.
+func ContainsAgeSecretKey(text string) bool {
+	return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-")
+}
 
 // NewTrimmedLinesReader removes the whitespace that pasting leaves around each line.
 func NewTrimmedLinesReader(text string) *strings.Reader {

@@ -35,7 +35,7 @@ func (s *Settings) priorRunEvidence(ctx context.Context, backupDir string) (sign
 		remedies = append(remedies, "delete that file")
 	}
 
-	series := backups.OrganisationSeriesName(s.kind.Name, s.Organisation())
+	series := backups.OrganisationSeriesName(s.kind.Name, s.OrganisationID())
 	if backupDir != "" && backups.HasNonEmptyBackup(ctx, s.BackupEnv(), backupDir, series) {
 		signs = append(signs, "backup-dir has backups with its customers")
 		remedies = append(remedies, "give it a backup-dir of its own")
@@ -48,9 +48,9 @@ func (s *Settings) BackupEnv() backups.Env {
 	return backups.Env{Now: s.Session.Now, Say: func(string, ...any) {}, Bucket: s.Backups.S3Options()}
 }
 
-// CheckFirstStart returns a usage error if a server with an empty store has run before. Serve calls it automatically if
+// CheckNoPreviousRun returns a usage error if a server with an empty store has run before. Serve calls it automatically if
 // Kind.StorePattern is set.
-func (s *Settings) CheckFirstStart(ctx context.Context) error {
+func (s *Settings) CheckNoPreviousRun(ctx context.Context) error {
 	return s.checkFirstStart(ctx, s.Backups.Dir)
 }
 
@@ -89,7 +89,7 @@ func (s *Settings) lacksStore() bool {
 	return err == nil || os.IsNotExist(err)
 }
 
-// forecastFirstStart returns a Warning if the next start would fail CheckFirstStart. It does not query an S3 bucket.
+// forecastFirstStart returns a Warning if the next start would fail CheckNoPreviousRun. It does not query an S3 bucket.
 func (s *Settings) forecastFirstStart() error {
 	backupDir := s.Backups.Dir
 	if s3.IsURL(backupDir) {

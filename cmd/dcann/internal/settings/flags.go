@@ -19,7 +19,7 @@ type Flags struct {
 	logFormat, logLevel string
 }
 
-func (s *Flags) Add(f *pflag.FlagSet) {
+func (s *Flags) AddTo(f *pflag.FlagSet) {
 	f.StringVar(&s.file, "config", "", "YAML file keyed by flag name; paths are relative to it; flags and environment override it")
 	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks of proxies trusted to set X-Forwarded-For, such as 10.0.0.0/8")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")

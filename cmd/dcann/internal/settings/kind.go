@@ -158,7 +158,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 		return own.Open(ctx, s, p)
 	}
 	if !s.kind.HasAcceptLossFlag && s.lacksStore() {
-		if err := s.CheckFirstStart(ctx); err != nil {
+		if err := s.CheckNoPreviousRun(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -170,7 +170,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 		}
 		own := parts.Checks
 		network := s.Session.Network().Warnings()
-		parts.Checks = func() readiness.List { return append(own(), readiness.Warn.CheckFromMessages("ca", network()...)) }
+		parts.Checks = func() readiness.List { return append(own(), readiness.Warn.NewCheckFromMessages("ca", network()...)) }
 		parts.AgentKeys = s.Session.Keyring().AgentKeys()
 		return parts, nil
 	})

@@ -14,7 +14,7 @@ type AdminClient struct {
 // AdminClient reads the remaining settings, and returns a client for the running server's admin socket. The error is a usage
 // error.
 func (s *Settings) AdminClient() (*AdminClient, error) {
-	if err := s.Configure(); err != nil {
+	if err := s.ApplyEnvAndConfigFile(); err != nil {
 		return nil, err
 	}
 	switch err := s.checkSocket(); {

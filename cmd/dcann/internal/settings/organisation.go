@@ -66,8 +66,8 @@ func (o *OrgSettings) check(s *Settings) error {
 	return s.checkSocket()
 }
 
-// Organisation returns the identifier of the organisation that runs the server. It is valid once the settings are read.
-func (s *Settings) Organisation() registry.ID { return registry.ID(s.Org.id) }
+// OrganisationID returns the identifier of the organisation that runs the server. It is valid once the settings are read.
+func (s *Settings) OrganisationID() registry.ID { return registry.ID(s.Org.id) }
 
 // key splits the sign-key setting, [ID=]FILE, into its parts. The ID may be empty.
 func (o *OrgSettings) key() (id, file string) {
@@ -81,7 +81,7 @@ func (o *OrgSettings) key() (id, file string) {
 // nil.
 func (s *Settings) loadOrganisation() []error {
 	id, file := s.Org.key()
-	s.Org.Signer = grant.Signer{ID: s.Organisation(), KeyID: id}
+	s.Org.Signer = grant.Signer{ID: s.OrganisationID(), KeyID: id}
 	watched, err := pemfile.Watch(file, func() (jws.PrivateKey, error) { return s.Session.Keyring().ReadPrivateKey(file) })
 	if err != nil {
 		err = errtag.Usagef("--sign-key: %w", err)

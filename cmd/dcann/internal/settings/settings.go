@@ -57,7 +57,7 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	c := &s.Service
 	address, alias := k.addressNames()
 
-	s.Common.Add(f)
+	s.Common.AddTo(f)
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
 	f.StringVar(&c.HTTP, address, k.DefaultAddress, "listen address, host:port; port 0 picks a free port")
 	c.Grace = k.Grace
@@ -107,7 +107,7 @@ func IsClientSetting(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlagNames(), name)
 }
 
-// AddFlagsToSubcommand adds the named server flags to c, a subcommand of the server's command. After Configure, the returned Settings hold
+// AddFlagsToSubcommand adds the named server flags to c, a subcommand of the server's command. After ApplyEnvAndConfigFile, the returned Settings hold
 // the values that the server would have with the same environment and file.
 func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
@@ -117,8 +117,8 @@ func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, names 
 	return s
 }
 
-// Configure reads the remaining settings from the environment and the file. The error is a usage error.
-func (s *Settings) Configure() error { return SetFromEnvAndFile(s.Session, s.Flags) }
+// ApplyEnvAndConfigFile reads the remaining settings from the environment and the file. The error is a usage error.
+func (s *Settings) ApplyEnvAndConfigFile() error { return SetFromEnvAndFile(s.Session, s.Flags) }
 
 // AddNetworkFlags adds the shared flags --ca, --proxy-all and --proxy-by-name to the server's settings. An organisation's server
 // already has them.
@@ -139,13 +139,13 @@ func (s *Settings) RequireNonEmpty(names ...string) error {
 	return nil
 }
 
-// read calls Configure, and validates the settings. It does not open the files that they name. The error is a usage error.
+// read calls ApplyEnvAndConfigFile, and validates the settings. It does not open the files that they name. The error is a usage error.
 func (s *Settings) read() (err error) {
 	k := s.kind
 	if format := s.Flags.Lookup("log-format"); k.LogFormatFromOutput && !format.Changed && s.Session.Output == "json" {
 		_ = format.Value.Set("json") // only a default: the environment and the file override it
 	}
-	if err := s.Configure(); err != nil {
+	if err := s.ApplyEnvAndConfigFile(); err != nil {
 		return err
 	}
 	if k.NewStandalone != nil {
@@ -178,12 +178,12 @@ func (s *Settings) read() (err error) {
 const ListenAddressAnnotation = "dcann_address"
 
 // addresses returns the settings that say where the server listens.
-func (s *Settings) addresses() []httpservice.Address {
+func (s *Settings) addresses() []httpservice.ListenAddress {
 	public, _ := s.kind.addressNames()
-	all := []httpservice.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}
+	all := []httpservice.ListenAddress{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}
 	s.Flags.VisitAll(func(f *pflag.Flag) {
 		if _, listens := f.Annotations[ListenAddressAnnotation]; listens {
-			all = append(all, httpservice.Address{Setting: f.Name, Value: f.Value.String()})
+			all = append(all, httpservice.ListenAddress{Setting: f.Name, Value: f.Value.String()})
 		}
 	})
 	return all

@@ -16,7 +16,7 @@ type EffectiveSetting struct {
 	From  string `json:"from"` // "file", "default", or the name of a variable
 }
 
-// inForce lists the non-empty settings and their sources, after Configure has run. Pass the same environment and file values that
+// inForce lists the non-empty settings and their sources, after ApplyEnvAndConfigFile has run. Pass the same environment and file values that
 // Configure read.
 func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []EffectiveSetting) {
 	inFile := map[*pflag.Flag]bool{}

@@ -79,8 +79,8 @@ func (e YAMLEntry) Values() (values []string, _ error) {
 	return nil, fmt.Errorf("%.40s: expected a value or a list of values (line %d)", e.Name, e.Line)
 }
 
-// Apply uses the mapping to set each flag that has no value yet. Hidden flags are treated as unknown settings.
-func (t *YAMLMapping) Apply(flags *pflag.FlagSet) error {
+// ApplyToFlags uses the mapping to set each flag that has no value yet. Hidden flags are treated as unknown settings.
+func (t *YAMLMapping) ApplyToFlags(flags *pflag.FlagSet) error {
 	entries, err := t.Entries()
 	for _, e := range entries {
 		f := flags.Lookup(e.Name)

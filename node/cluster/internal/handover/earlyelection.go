@@ -26,7 +26,7 @@ type EarlyElection struct {
 
 	Life      *lifecycle.Lifetime
 	Raft      TimerRaft
-	Candidacy *Candidacy
+	Candidacy *CandidacyGuard
 	Outage    func(name string) (time.Duration, error) // the error is that of the last call to the node, if it failed
 	LogEnd    func() (index, term uint64)
 

@@ -56,7 +56,7 @@ func (w *TransferWatchdog) Run(leader Leader) {
 		}
 
 		maxGap := 2 * w.Interval // caps the time counted between two checks, in case the process was paused
-		if elapsed := blocked.Lap(time.Now(), maxGap); elapsed > w.Timeout {
+		if elapsed := blocked.UpdateElapsed(time.Now(), maxGap); elapsed > w.Timeout {
 			w.Life.Fail(fmt.Errorf("a leadership transfer has not ended after %s, and is blocking all writes: "+
 				"the node must be restarted", elapsed.Round(time.Millisecond)))
 			return

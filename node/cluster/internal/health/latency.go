@@ -8,18 +8,18 @@ import (
 // SlowThreshold is the duration above which a disk write or a signing operation is considered slow.
 const SlowThreshold = time.Second
 
-// Latency tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so a machine
+// SlowStreakTracker tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so a machine
 // that is merely busy does not look unhealthy.
 //
 // It is safe for concurrent use, but times one operation at a time. The zero value is ready to use.
-type Latency struct {
+type SlowStreakTracker struct {
 	mu      sync.Mutex
 	started time.Time     // start of the operation in progress; zero if there is none
 	streak  time.Duration // total time of the latest consecutive slow operations
 }
 
 // Measure runs the operation and records how long it takes.
-func (l *Latency) Measure(operation func() error) error {
+func (l *SlowStreakTracker) Measure(operation func() error) error {
 	started := time.Now()
 	l.mu.Lock()
 	l.started = started
@@ -31,7 +31,7 @@ func (l *Latency) Measure(operation func() error) error {
 
 // record adds a finished operation to the streak, or ends the streak if the operation was fast. The added time is capped, so that
 // a single pause of the whole process does not look like persistent slowness.
-func (l *Latency) record(took time.Duration) {
+func (l *SlowStreakTracker) record(took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -44,7 +44,7 @@ func (l *Latency) record(took time.Duration) {
 }
 
 // SlowStreakDuration returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they are fast.
-func (l *Latency) SlowStreakDuration() time.Duration {
+func (l *SlowStreakTracker) SlowStreakDuration() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

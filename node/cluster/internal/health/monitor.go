@@ -47,9 +47,9 @@ type Monitor struct {
 
 	IsRemoved func() bool // reports whether this node has learned that it was removed from the cluster
 
-	Contacts    *Contacts
+	Contacts    *ConnectivityCheck
 	Clocks      *Clocks
-	Storage     *Storage
+	Storage     *StorageCheck
 	Replication ReplicationCheck
 	Backlog     Check // fails when committed entries stay unapplied
 	Signer      SignerCheck

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Storage is the storage health check. It checks that this node can append and apply Raft entries fast enough. It watches the
+// StorageCheck is the storage health check. It checks that this node can append and apply Raft entries fast enough. It watches the
 // node's real writes, and probes the disk with a small write of its own.
-type Storage struct {
+type StorageCheck struct {
 	StallTimeout time.Duration // how long the storage may be slow or stuck before that is a fault
 	Space        *FreeSpaceGuard
 	Life         *lifecycle.Lifetime
@@ -26,8 +26,8 @@ type Storage struct {
 	Machine      *fsm.Machine
 
 	probeErr      lifecycle.LastError
-	probeLatency  Latency
-	appendLatency Latency
+	probeLatency  SlowStreakTracker
+	appendLatency SlowStreakTracker
 	stuckSamples  atomic.Int64                    // consecutive samples in which an entry was waiting and nothing was applied
 	wasExhausted  atomic.Bool                     // the last result of DiskExhausted
 	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last offered snapshot was too large for the disk
@@ -39,7 +39,7 @@ type Storage struct {
 
 // Run periodically measures the free space and probes the disk, until the node closes. A standalone node skips the probe, because
 // it has no successor to hand over to, and its real writes reveal any fault.
-func (s *Storage) Run(standalone bool) {
+func (s *StorageCheck) Run(standalone bool) {
 	probe := func() error {
 		s.Space.refresh()
 		if standalone {
@@ -55,7 +55,7 @@ func (s *Storage) Run(standalone bool) {
 }
 
 // sample records the progress of the Raft log and the state machine. The Monitor calls it every SampleInterval.
-func (s *Storage) sample() {
+func (s *StorageCheck) sample() {
 	writes := s.Log.WriteLatencies()
 	progress := s.Machine.Progress()
 
@@ -76,7 +76,7 @@ func (s *Storage) sample() {
 
 // hasUnappliedCommand reports whether a committed command waits for the state machine. Comparing the indexes is not enough,
 // because the state machine never sees the no-op entry of a new leader.
-func (s *Storage) hasUnappliedCommand() bool {
+func (s *StorageCheck) hasUnappliedCommand() bool {
 	commit := s.Raft.CommitIndex()
 	if s.Machine.IsApplying() {
 		return true
@@ -91,7 +91,7 @@ func (s *Storage) hasUnappliedCommand() bool {
 }
 
 // checkWritable returns an error if this node cannot store or apply entries.
-func (s *Storage) checkWritable() error {
+func (s *StorageCheck) checkWritable() error {
 	if err := s.LastSnapshotSpaceError(); err != nil {
 		return err
 	}
@@ -116,16 +116,16 @@ func (s *Storage) checkWritable() error {
 }
 
 // checkSpeed returns an error if writes have been slow for StallTimeout, or if one hangs.
-func (s *Storage) checkSpeed() error {
+func (s *StorageCheck) checkSpeed() error {
 	if slowFor := s.slowFor(); slowFor > s.StallTimeout {
 		return fmt.Errorf("the disk is slow: for %s, each write has taken more than %s", slowFor.Round(time.Second), SlowThreshold)
 	}
-	return s.CheckStalledWrite()
+	return s.CheckWriteNotStalled()
 }
 
-// CheckStalledWrite returns an error if the current write to the Raft log has taken more than half of StallTimeout. After the
+// CheckWriteNotStalled returns an error if the current write to the Raft log has taken more than half of StallTimeout. After the
 // whole timeout, the watchdog stops the node.
-func (s *Storage) CheckStalledWrite() error {
+func (s *StorageCheck) CheckWriteNotStalled() error {
 	limit := s.StallTimeout / 2
 	if stalled := s.Log.StallDuration(); stalled > limit {
 		return fmt.Errorf("a write to the Raft log has taken %s so far: expected less than %s",
@@ -135,9 +135,9 @@ func (s *Storage) CheckStalledWrite() error {
 }
 
 // slow reports whether writes are slow now, even if that is not a fault yet.
-func (s *Storage) slow() bool { return max(s.slowFor(), s.Log.StallDuration()) > SlowThreshold }
+func (s *StorageCheck) slow() bool { return max(s.slowFor(), s.Log.StallDuration()) > SlowThreshold }
 
-func (s *Storage) slowFor() time.Duration {
+func (s *StorageCheck) slowFor() time.Duration {
 	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
 }
 
@@ -146,7 +146,7 @@ func (s *Storage) slowFor() time.Duration {
 //
 // The result becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone
 // is not enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
-func (s *Storage) DiskExhausted() bool {
+func (s *StorageCheck) DiskExhausted() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.LastFreeBytes() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
 	s.wasExhausted.Store(exhausted)
@@ -164,7 +164,7 @@ const refusalLasts = 15 * time.Second
 
 // CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size next to the current state. The node then
 // cannot catch up, so the error is also reported as a health fault.
-func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
+func (s *StorageCheck) CheckRoomForSnapshot(dir string, size uint64) error {
 	needed := size + fsm.SnapshotDiskReserve
 	free, err := s.Space.disk.Free(dir)
 	if err != nil || free >= needed {
@@ -178,7 +178,7 @@ func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
 }
 
 // LastSnapshotSpaceError returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than refusalLasts.
-func (s *Storage) LastSnapshotSpaceError() error {
+func (s *StorageCheck) LastSnapshotSpaceError() error {
 	refusal := s.refusal.Load()
 	if refusal == nil || time.Since(refusal.at) >= refusalLasts {
 		return nil

@@ -59,9 +59,9 @@ func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	return r.ReloadConfig(config)
 }
 
-// IsDefinitelyNotAppended reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
+// IsRejectedBeforeAppend reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
 // After any other error, the outcome is unknown.
-func IsDefinitelyNotAppended(err error) bool {
+func IsRejectedBeforeAppend(err error) bool {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout),
 		errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrAbortedByRestore):

@@ -11,8 +11,8 @@ type Stopwatch struct {
 	elapsed time.Duration
 }
 
-// Lap returns the time since the first call of Lap. Each interval between two calls adds at most maxGap to that time.
-func (s *Stopwatch) Lap(now time.Time, maxGap time.Duration) time.Duration {
+// UpdateElapsed returns the time since the first call of UpdateElapsed. Each interval between two calls adds at most maxGap to that time.
+func (s *Stopwatch) UpdateElapsed(now time.Time, maxGap time.Duration) time.Duration {
 	if s.Running() {
 		s.elapsed += min(now.Sub(s.lastLap), maxGap)
 	}
@@ -20,7 +20,7 @@ func (s *Stopwatch) Lap(now time.Time, maxGap time.Duration) time.Duration {
 	return s.elapsed
 }
 
-// Running reports whether Lap was called since the last Reset.
+// Running reports whether UpdateElapsed was called since the last Reset.
 func (s *Stopwatch) Running() bool { return !s.lastLap.IsZero() }
 
 // Reset stops the watch and sets it to zero.

@@ -13,7 +13,7 @@ func TestStopwatchExcludesPauses(t *testing.T) {
 	began := time.Now()
 	const maxLap = 2 // longer laps are capped at this
 	for _, step := range []struct{ at, want time.Duration }{{0, 0}, {1, 1}, {100, 3}, {101, 4}} {
-		if got := s.Lap(began.Add(step.at), maxLap); got != step.want {
+		if got := s.UpdateElapsed(began.Add(step.at), maxLap); got != step.want {
 			t.Errorf("at %d: got %d, want %d", step.at, got, step.want)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// CheckRequest is the request of peerrpc.MethodCheck.
-type CheckRequest struct {
+// ComparisonRequest is the request of peerrpc.MethodCheck.
+type ComparisonRequest struct {
 	Full bool `cbor:"1,keyasint"` // each member also reads its whole state and Raft log from disk, to find damage
 }
 
@@ -30,17 +30,17 @@ func (c *StateComparer) Check(ctx context.Context, full bool) (wire.CheckReport,
 
 	var result wire.CheckReport
 	err = c.Leader.RetryUntilLeader(ctx, func() (err error) {
-		result, err = c.sendCheck(ctx, CheckRequest{Full: full})
+		result, err = c.sendCheck(ctx, ComparisonRequest{Full: full})
 		return err
 	})
 	return result, err
 }
 
 // sendCheck sends the request to the leader, which may be this node. peerrpc.ErrNoLeader means that nothing was done.
-func (c *StateComparer) sendCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+func (c *StateComparer) sendCheck(ctx context.Context, request ComparisonRequest) (wire.CheckReport, error) {
 	leader := c.Raft.LeaderName()
 	if c.Leader.Leading() != nil || c.Others.Alone() || leader == c.Name {
-		return c.HandleCheckRequest(ctx, request)
+		return c.HandleComparisonRequest(ctx, request)
 	}
 	if leader == "" {
 		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
@@ -54,9 +54,9 @@ func (c *StateComparer) sendCheck(ctx context.Context, request CheckRequest) (wi
 	return result, err
 }
 
-// HandleCheckRequest runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
+// HandleComparisonRequest runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
 // members' hashes at that entry's index.
-func (c *StateComparer) HandleCheckRequest(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+func (c *StateComparer) HandleComparisonRequest(ctx context.Context, request ComparisonRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
 		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
 	}

@@ -57,7 +57,7 @@ func (c *Compactor) trimIfDue() {
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().IsRaftLogNeeded() || c.Retention.LowestIndexNeededInCluster() != 0
+	sendingSnapshot := c.Machine.Snapshots().MustKeepRaftLog() || c.Retention.LowestIndexNeededInCluster() != 0
 	if sendingSnapshot && size <= RaftLogSizeFactorWhileSendingSnapshot*c.MaxLogBytes {
 		return
 	}

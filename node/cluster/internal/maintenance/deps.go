@@ -31,7 +31,7 @@ type WatchdogRaft interface {
 }
 
 // ScrubProgressStore durably stores the erasure scrub's progress: the Raft index of the last erasure whose data has been removed from
-// this node's files. startup.Data implements it.
+// this node's files. startup.NodeStorage implements it.
 type ScrubProgressStore interface {
 	ScrubbedIndex() uint64
 	SetScrubbedIndex(index uint64) error

@@ -9,7 +9,7 @@ import (
 // receiver needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
 //
 // Only the sender knows of a transfer, and leadership may change before the transfer ends. So each node reports its
-// LowestIndexNeededLocally to the leader, and the leader's replies pass the lowest index on to all nodes (RecordPeerIndex). An index of 0
+// LowestIndexNeededLocally to the leader, and the leader's replies pass the lowest index on to all nodes (RecordIndexNeededByPeer). An index of 0
 // means that no entries are needed. RaftLogRetention is safe for concurrent use.
 type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
@@ -40,9 +40,9 @@ const (
 	peerIndexTTL       = 10 * time.Second // how long another node's report stays valid; longer than an election
 )
 
-// BeginTransfer records that the snapshot at the given index is being sent to a member. The caller must call the returned
+// BeginSnapshotTransfer records that the snapshot at the given index is being sent to a member. The caller must call the returned
 // function when the transfer is over.
-func (r *RaftLogRetention) BeginTransfer(name string, index uint64) (end func()) {
+func (r *RaftLogRetention) BeginSnapshotTransfer(name string, index uint64) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -95,8 +95,8 @@ func (r *RaftLogRetention) LowestIndexNeededLocally() (index uint64) {
 	return index
 }
 
-// RecordPeerIndex records the lowest Raft index that must be kept, as reported by the named node.
-func (r *RaftLogRetention) RecordPeerIndex(from string, index uint64) {
+// RecordIndexNeededByPeer records the lowest Raft index that must be kept, as reported by the named node.
+func (r *RaftLogRetention) RecordIndexNeededByPeer(from string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 

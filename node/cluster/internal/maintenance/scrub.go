@@ -47,8 +47,8 @@ type Scrubber struct {
 	tablesFault, logFault lifecycle.LastError
 
 	mu         sync.Mutex
-	oldest     uint64    // Raft index of the oldest queued erasure, as OldestErasureAge last saw it
-	oldestSeen time.Time // when OldestErasureAge first saw that erasure; zero if none is pending
+	oldest     uint64    // Raft index of the oldest queued erasure, as OldestUnscrubbedErasureAge last saw it
+	oldestSeen time.Time // when OldestUnscrubbedErasureAge first saw that erasure; zero if none is pending
 }
 
 // ScrubTablesPeriodically scrubs the state's tables, until the node closes.
@@ -145,8 +145,8 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 // expireSnapshots removes the snapshots that would keep the oldest erasure's data on disk past its deadline.
 func (s *Scrubber) expireSnapshots() error {
 	var overdue uint64
-	if s.OldestErasureAge() >= s.maxHold() {
-		overdue, _, _ = s.State.OldestErasure() // after an error, the next tick tries again
+	if s.OldestUnscrubbedErasureAge() >= s.maxHold() {
+		overdue, _, _ = s.State.OldestQueuedErasure() // after an error, the next tick tries again
 	}
 
 	expired, err := s.StateDir.ExpireSnapshots(overdue, s.minSnapshotLifetime())
@@ -201,18 +201,18 @@ func (s *Scrubber) isClean() bool {
 
 // isQueued reports whether an erasure at or before index is still in the state's queue. It returns true if the lookup fails.
 func (s *Scrubber) isQueued(index uint64) bool {
-	oldest, _, err := s.State.OldestErasure()
+	oldest, _, err := s.State.OldestQueuedErasure()
 	if err != nil {
 		return true
 	}
 	return oldest != 0 && oldest <= index
 }
 
-// OldestErasureAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
+// OldestUnscrubbedErasureAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
 // unknown or in the future, its age is measured from when this process first saw it.
-func (s *Scrubber) OldestErasureAge() time.Duration {
+func (s *Scrubber) OldestUnscrubbedErasureAge() time.Duration {
 	clean := s.isClean()
-	index, at, _ := s.State.OldestErasure() // on error, the time is 0, which means unknown
+	index, at, _ := s.State.OldestQueuedErasure() // on error, the time is 0, which means unknown
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

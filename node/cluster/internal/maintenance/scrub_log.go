@@ -61,7 +61,7 @@ func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	if err != nil || through <= s.logCleanIndex() {
 		return err
 	}
-	if err := s.checkRoom(uint64(s.Compactor.Log.BytesAfter(through))); err != nil {
+	if err := s.checkRoom(uint64(s.Compactor.Log.SizeBytesAfterIndex(through))); err != nil {
 		return err
 	}
 

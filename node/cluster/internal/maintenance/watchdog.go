@@ -62,7 +62,7 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 		return false
 	}
 	// Lap adds at most one interval per check, so the observed time exceeds one interval only from the third check on.
-	observed := d.observed.Lap(now, d.interval())
+	observed := d.observed.UpdateElapsed(now, d.interval())
 	return observed > d.interval() && stalled > d.timeout
 }
 

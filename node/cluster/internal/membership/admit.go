@@ -17,12 +17,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Admit lets a member run Raft although its data are missing or outdated. It works only on the leader. process is the ID of the
+// ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. process is the ID of the
 // calling process, which tells apart two processes that use the same node name.
 //
 // Admit first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
 // acknowledged before it lost them. The autopilot promotes it again when it has caught up.
-func (c *Changer) Admit(ctx context.Context, name string, process uint64) (startup.AdmitReply, error) {
+func (c *Changer) ReadmitAsNonvoter(ctx context.Context, name string, process uint64) (startup.AdmitReply, error) {
 	term := c.Leader.Leading()
 	if term == nil {
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader

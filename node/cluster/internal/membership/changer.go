@@ -243,7 +243,7 @@ func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) erro
 	switch {
 	case err == nil:
 		return nil
-	case lifecycle.IsDefinitelyNotAppended(err):
+	case lifecycle.IsRejectedBeforeAppend(err):
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
 	return cause.OutcomeUnknown.Attach(peerrpc.Unavailablef("the change of the members was not confirmed: %v; "+

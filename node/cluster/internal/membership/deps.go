@@ -50,7 +50,7 @@ type AutopilotRaft interface {
 // CommittedMembersFunc returns the latest committed configuration and its index, which raft.Raft does not expose.
 type CommittedMembersFunc func() (servers []raft.Server, index uint64)
 
-// StoredMembers reads the committed membership from this node's storage. startup.Data implements it.
+// StoredMembers reads the committed membership from this node's storage. startup.NodeStorage implements it.
 type StoredMembers interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	Members() raft.Configuration

@@ -32,16 +32,16 @@ type OwnMembership struct {
 // IsSoleVoter reports whether this node is the only voter, and has led since it started.
 func (s *OwnMembership) IsSoleVoter() bool { return s.soleVoter.Load() }
 
-func (s *OwnMembership) RefreshIsSoleVoter(hasLed bool) {
+func (s *OwnMembership) RefreshSoleVoterStatus(hasLed bool) {
 	s.soleVoter.Store(hasLed && startup.IsSoleVoter(s.Raft.Members(), s.Name))
 }
 
 // IsRemoved reports whether this node is no longer a member.
 func (s *OwnMembership) IsRemoved() bool { return s.removed.Load() }
 
-// RefreshIsRemoved recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
+// RefreshRemovalStatus recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
 // own committed configuration excludes it.
-func (s *OwnMembership) RefreshIsRemoved() {
+func (s *OwnMembership) RefreshRemovalStatus() {
 	if s.reportedRemoved.Load() {
 		s.removed.Store(true)
 		return

@@ -18,10 +18,10 @@ import (
 )
 
 // ErrRolledBack means that the node's data directory was replaced by an older copy. The node must be reopened, and then requests
-// admission from the leader (Changer.Admit).
+// admission from the leader (Changer.ReadmitAsNonvoter).
 var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
-// StoredData is the node's stored data, as StartupCheck reads and updates it. startup.Data implements it.
+// StoredData is the node's stored data, as StartupCheck reads and updates it. startup.NodeStorage implements it.
 type StoredData interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	// RegistryID returns the ID of the registry that the data belong to, or nil.

@@ -109,7 +109,7 @@ func (c *CosignatureCollector) updateClient(term *lifecycle.LeaderTerm) {
 	c.term = nil
 	c.consulted = false
 	if trust != nil {
-		c.client = logsigner.NewWitnesses(trust, transport, nil)
+		c.client = logsigner.NewWitnessClient(trust, transport, nil)
 		c.client.Event = c.Event
 		c.client.CopyStateFrom(previous)
 		if last := c.State.Log().CurrentPublication(); last != nil {

@@ -52,11 +52,11 @@ type CosignatureCollector struct {
 	State            *state.Store
 	CommittedMembers CommittedMembersFunc
 	Others           Caller
-	Objections       *Objections
+	Objections       *WitnessObjections
 	Leader           Leader
 
 	trust  *proof.Trust
-	client *logsigner.Witnesses // client for the witnesses in the trust file; nil if there are none
+	client *logsigner.WitnessClient // client for the witnesses in the trust file; nil if there are none
 
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
@@ -68,7 +68,7 @@ type CosignatureCollector struct {
 	waitingSince time.Time // start of the wait for a cosignature quorum; zero if not waiting
 	lacksQuorum  bool      // this node's last checkpoint got too few cosignatures
 	unwitnessed  atomic.Uint64
-	lastClient   atomic.Pointer[logsigner.Witnesses] // copy of c.client that other goroutines may read
+	lastClient   atomic.Pointer[logsigner.WitnessClient] // copy of c.client that other goroutines may read
 }
 
 // Failure returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.

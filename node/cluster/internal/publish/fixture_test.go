@@ -24,9 +24,9 @@ type testNode struct {
 	*Publisher
 	t *testing.T
 
-	term        *lifecycle.LeaderTerm // nil if the node does not lead
-	configIndex uint64                // index of the current Raft configuration
-	replies     map[string]RootReply  // keyed by voter; a voter without an entry is down
+	term        *lifecycle.LeaderTerm    // nil if the node does not lead
+	configIndex uint64                   // index of the current Raft configuration
+	replies     map[string]RootHashReply // keyed by voter; a voter without an entry is down
 	quarantined error
 	next        proof.Checkpoint // checkpoint of the latest seal
 }
@@ -59,8 +59,8 @@ func newEmptyNode(t *testing.T) *testNode {
 func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *Publisher {
 	signer := &logsigner.Signer{Host: "registry.example", Key: testkit.Key(), GuardPath: filepath.Join(n.t.TempDir(), "guard")}
 	members := func() ([]raft.Server, uint64) { return n.Members().Servers, n.configIndex }
-	objections := &Objections{
-		LogSigner: signer, Store: signer.OpenObjections(), State: store, Leader: n,
+	objections := &WitnessObjections{
+		LogSigner: signer, Store: signer.OpenObjectionStore(), State: store, Leader: n,
 		ConfirmLeadership: func(context.Context) error { return nil },
 	}
 
@@ -120,8 +120,8 @@ func (n *testNode) seal() {
 	n.apply(state.SealProposal())
 	n.next, _ = n.State.Log().UnpublishedCheckpoint(n.LogSigner.Host)
 
-	reply := RootReply{Size: n.next.Size, Root: n.next.Root}
-	n.replies = map[string]RootReply{"b": reply, "c": reply}
+	reply := RootHashReply{Size: n.next.Size, Root: n.next.Root}
+	n.replies = map[string]RootHashReply{"b": reply, "c": reply}
 }
 
 // apply commits one command, and returns its index.
@@ -143,7 +143,7 @@ func (n *testNode) publishNext() error { return n.signAndPropose(n.t.Context(), 
 // wantSigned checks whether the log signer has signed the latest seal.
 func (n *testNode) wantSigned(want bool) {
 	n.t.Helper()
-	if got := n.LogSigner.SignedSize(n.next.Epoch) == n.next.Size; got != want {
+	if got := n.LogSigner.LastSignedCheckpointSize(n.next.Epoch) == n.next.Size; got != want {
 		n.t.Errorf("checkpoint of size %d is signed: got %t, want %t", n.next.Size, got, want)
 	}
 }
@@ -167,7 +167,7 @@ func (n *testNode) Call(_ context.Context, name, _ string, _, reply any) error {
 	if !up {
 		return errors.New("the voter is down")
 	}
-	*reply.(*RootReply) = prepared
+	*reply.(*RootHashReply) = prepared
 	return nil
 }
 

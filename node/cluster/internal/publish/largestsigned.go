@@ -30,7 +30,7 @@ func (c *CosignatureCollector) largestSigned(ctx context.Context, timeline uint6
 		size = published.Size
 	}
 	if c.Others.Alone() {
-		return max(size, c.LogSigner.SignedSize(timeline)), true
+		return max(size, c.LogSigner.LastSignedCheckpointSize(timeline)), true
 	}
 
 	servers, configIndex := c.CommittedMembers()
@@ -72,8 +72,8 @@ func (c *CosignatureCollector) askLastSigned(ctx context.Context, voters []strin
 	replies := make(chan *logsigner.SignedCheckpointInfo, len(others))
 	for _, name := range others {
 		c.Life.Go(func() {
-			var reply RootReply
-			if err := c.Others.Call(ctx, name, peerrpc.MethodLogRoot, RootRequest{Index: index, WantSigned: true}, &reply); err != nil {
+			var reply RootHashReply
+			if err := c.Others.Call(ctx, name, peerrpc.MethodLogRoot, RootHashRequest{Index: index, WantSigned: true}, &reply); err != nil {
 				reply.Signed = nil
 			}
 			replies <- reply.Signed

@@ -34,9 +34,9 @@ func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
 		{name: "unknown configuration", configIndex: 0, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootReply{"b": {Signed: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 5, ConfigIndex: BootstrapIndex}}}
+		n.replies = map[string]RootHashReply{"b": {Signed: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 5, ConfigIndex: BootstrapIndex}}}
 		if tc.c != nil {
-			n.replies["c"] = RootReply{Signed: tc.c}
+			n.replies["c"] = RootHashReply{Signed: tc.c}
 		}
 
 		size, known := n.Cosigner.largestSigned(t.Context(), timeline)
@@ -49,7 +49,7 @@ func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
 // All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
 func TestLastCheckpointQueryFailsIfMembershipChanges(t *testing.T) {
 	n := newTestNode(t)
-	n.replies = map[string]RootReply{"b": {Signed: &logsigner.SignedCheckpointInfo{}}, "c": {Signed: &logsigner.SignedCheckpointInfo{}}}
+	n.replies = map[string]RootHashReply{"b": {Signed: &logsigner.SignedCheckpointInfo{}}, "c": {Signed: &logsigner.SignedCheckpointInfo{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
 		configIndex++ // the first call returns BootstrapIndex
@@ -66,7 +66,7 @@ func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	reported := func() *logsigner.SignedCheckpointInfo {
-		reply, err := n.HandleRootRequest(t.Context(), RootRequest{WantSigned: true})
+		reply, err := n.HandleRootHashRequest(t.Context(), RootHashRequest{WantSigned: true})
 		noError(t, err)
 		return reply.Signed
 	}

@@ -10,16 +10,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Objections stops the signing of the registry's log while a witness objects to it. A witness objects by stating that it has
+// WitnessObjections stops the signing of the registry's log while a witness objects to it. A witness objects by stating that it has
 // cosigned a checkpoint which this log lacks, as happens when all of the registry's disks were rolled back.
 //
 // An objection is proven if the witness has presented that checkpoint with the registry's own signature. An operator may overrule
 // an unproven objection. An objection is active until it is overruled.
 //
 // Objections are stored on disk, and shared among the voters. The type is safe for concurrent use.
-type Objections struct {
-	LogSigner *logsigner.Signer     // nil if this node has no checkpoint key
-	Store     *logsigner.Objections // nil if LogSigner is nil
+type WitnessObjections struct {
+	LogSigner *logsigner.Signer         // nil if this node has no checkpoint key
+	Store     *logsigner.ObjectionStore // nil if LogSigner is nil
 	State     *state.Store
 	Leader    Leader
 
@@ -28,7 +28,7 @@ type Objections struct {
 }
 
 // Active returns the objections that keep the current log from being signed.
-func (o *Objections) Active() []logsigner.Objection {
+func (o *WitnessObjections) Active() []logsigner.Objection {
 	if o.Store == nil {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (o *Objections) Active() []logsigner.Objection {
 }
 
 // Overrule dismisses a witness's unproven objection. The decision reaches the other voters before the next checkpoint is signed.
-func (o *Objections) Overrule(witness string) error {
+func (o *WitnessObjections) Overrule(witness string) error {
 	if o.Store == nil {
 		return registry.Errorf(registry.NotFound, "this node does not sign the registry's log: run the command on a voter")
 	}
@@ -45,7 +45,7 @@ func (o *Objections) Overrule(witness string) error {
 
 // check stores the objections that this node received while it led in the given term. It returns an error while there is an
 // active objection to the log with the given origin.
-func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
+func (o *WitnessObjections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
 	combined := o.Store.Active(origin, received...)
 	stored := o.Store.Active(origin)
@@ -78,7 +78,7 @@ func mostSerious(objections []logsigner.Objection) error {
 }
 
 // exchange stores the objections that another voter has sent, and returns this node's objections to the current log.
-func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objection {
+func (o *WitnessObjections) exchange(theirs []logsigner.Objection) []logsigner.Objection {
 	if o.Store == nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objectio
 
 // origin returns the name of the current log. It takes the name from the checkpoint that is to be signed next or, if none is
 // due, from the last published one. It returns "" while there is neither.
-func (o *Objections) origin() string {
+func (o *WitnessObjections) origin() string {
 	log := o.State.Log()
 	next, due := log.UnpublishedCheckpoint(o.LogSigner.Host)
 	if published := log.CurrentPublication(); !due && published != nil {

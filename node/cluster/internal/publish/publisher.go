@@ -22,7 +22,7 @@ const failureLogInterval = time.Minute
 // which is the leaf that closes a batch of entries. The leader signs the checkpoint, has external servers (the witnesses) cosign
 // it, and commits it through Raft, so that every node serves it. Clients' writes never wait for these steps.
 //
-// Only the Sealer's goroutine publishes. HandleRootRequest (root.go) and Warning (warning.go) may be called concurrently.
+// Only the Sealer's goroutine publishes. HandleRootHashRequest (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
 	Timeout   time.Duration     // limits the wait for the checkpoint's Raft proposal

@@ -36,9 +36,9 @@ func TestMajorityMustConfirmRootBeforeSigning(t *testing.T) {
 				case "is down":
 					delete(n.replies, voter)
 				case "differs":
-					n.replies[voter] = RootReply{Size: n.next.Size, Root: [32]byte{1}}
+					n.replies[voter] = RootHashReply{Size: n.next.Size, Root: [32]byte{1}}
 				case "is ahead":
-					n.replies[voter] = RootReply{Size: n.next.Size + 1, Root: [32]byte{1}}
+					n.replies[voter] = RootHashReply{Size: n.next.Size + 1, Root: [32]byte{1}}
 				}
 			}
 
@@ -117,7 +117,7 @@ func TestKeyCheckIsSkippedUntilNewTimelineBegins(t *testing.T) {
 func TestLeaderStopsSigningAfterFollowerRelaysWitnessConflict(t *testing.T) {
 	n := newTestNode(t)
 	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
-	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}
+	n.replies = map[string]RootHashReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}
 
 	if err := n.publishNext(); !errors.Is(err, objection) {
 		t.Errorf("publishing: got %v, want %v", err, objection)

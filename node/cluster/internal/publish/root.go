@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// applyTimeout is how long a voter may take to apply the Raft entry at RootRequest.Index.
+	// applyTimeout is how long a voter may take to apply the Raft entry at RootHashRequest.Index.
 	applyTimeout = 10 * time.Second
 
 	// lateReplyTimeout is how long the remaining calls may continue after a majority has replied. They are not cancelled at once,
@@ -26,7 +26,7 @@ const (
 	lateReplyTimeout = time.Second
 )
 
-// RootRequest asks a voter for the size and root hash of its log, once it has applied Index.
+// RootHashRequest asks a voter for the size and root hash of its log, once it has applied Index.
 //
 // The call has a second job: the leader and the voter swap their objections. An objection arises when a witness, an external
 // server that cosigns checkpoints, claims to have cosigned a checkpoint which this log lacks. The log may then have lost entries,
@@ -34,17 +34,17 @@ const (
 //
 // This call stores the objections on a majority of the voters. A later leader also calls a majority before it signs, so at least
 // one reply tells it of the objections.
-type RootRequest struct {
+type RootHashRequest struct {
 	Index      uint64                `cbor:"1,keyasint"`
 	Objections []logsigner.Objection `cbor:"2,keyasint,omitempty"`
 
-	// WantSigned asks for RootReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed, and
+	// WantSigned asks for RootHashReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed, and
 	// compares witnesses' claims with that checkpoint. An earlier leader may have signed a checkpoint without publishing it.
 	WantSigned bool `cbor:"3,keyasint,omitempty"`
 }
 
-// RootReply is a voter's reply to a RootRequest.
-type RootReply struct {
+// RootHashReply is a voter's reply to a RootHashRequest.
+type RootHashReply struct {
 	Size       int64                 `cbor:"1,keyasint"`
 	Root       [32]byte              `cbor:"2,keyasint"`
 	Objections []logsigner.Objection `cbor:"3,keyasint,omitempty"`
@@ -53,11 +53,11 @@ type RootReply struct {
 	Signed *logsigner.SignedCheckpointInfo `cbor:"4,keyasint,omitempty"`
 }
 
-// HandleRootRequest handles the leader's RootRequest on a voter.
-func (p *Publisher) HandleRootRequest(ctx context.Context, request RootRequest) (RootReply, error) {
+// HandleRootHashRequest handles the leader's RootHashRequest on a voter.
+func (p *Publisher) HandleRootHashRequest(ctx context.Context, request RootHashRequest) (RootHashReply, error) {
 	reply, err := p.RootCheck.answer(ctx, request)
 	if err != nil {
-		return RootReply{}, err
+		return RootHashReply{}, err
 	}
 
 	// The caller treats Signed as the largest checkpoint that this node has signed. If this node may be about to sign a larger
@@ -86,22 +86,22 @@ type RootHashCheck struct {
 	Raft       Raft
 	State      *state.Store
 	Others     Caller
-	Objections *Objections
+	Objections *WitnessObjections
 	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
 	Quarantine func(reason error)                            // stops this node because its state is corrupt
 }
 
-// answer returns this node's reply to a request, without RootReply.Signed.
-func (r *RootHashCheck) answer(ctx context.Context, request RootRequest) (RootReply, error) {
+// answer returns this node's reply to a request, without RootHashReply.Signed.
+func (r *RootHashCheck) answer(ctx context.Context, request RootHashRequest) (RootHashReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
 	if err := r.WaitIndex(ctx, request.Index); err != nil {
-		return RootReply{}, err
+		return RootHashReply{}, err
 	}
 
 	size, root := r.State.Log().Head()
 	objections := r.Objections.exchange(request.Objections)
-	return RootReply{Size: size, Root: root, Objections: objections}, nil
+	return RootHashReply{Size: size, Root: root, Objections: objections}, nil
 }
 
 // confirm returns nil once a majority of the voters reports the checkpoint's root hash. If a majority reports a different hash,
@@ -112,13 +112,13 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 
 	index, _ := r.State.Applied()
 	ownObjections := r.Objections.exchange(nil) // with nil, exchange only reads
-	request := RootRequest{Index: index, Objections: ownObjections}
+	request := RootHashRequest{Index: index, Objections: ownObjections}
 	voters := startup.VoterNames(r.Raft.Members())
 
 	// The calls outlive this function by lateReplyTimeout.
 	callCtx, cancelCalls := context.WithCancel(r.Life.Context())
 	defer time.AfterFunc(lateReplyTimeout, cancelCalls)
-	replies := make(chan RootReply, len(voters))
+	replies := make(chan RootHashReply, len(voters))
 	for _, name := range voters {
 		r.Life.Go(func() { replies <- r.askRoot(callCtx, name, request, checkpoint) })
 	}
@@ -126,7 +126,7 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 	// Count the replies by root hash, until one hash has a majority.
 	votes := make(map[merkle.Hash]int)
 	for range voters {
-		var reply RootReply
+		var reply RootHashReply
 		select {
 		case reply = <-replies:
 		case <-ctx.Done():
@@ -155,12 +155,12 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 }
 
 // askRoot returns the reply of one voter, or a zero reply if the call fails. This node itself votes for its own checkpoint.
-func (r *RootHashCheck) askRoot(ctx context.Context, name string, request RootRequest, own proof.Checkpoint) RootReply {
+func (r *RootHashCheck) askRoot(ctx context.Context, name string, request RootHashRequest, own proof.Checkpoint) RootHashReply {
 	if name == r.Name {
-		return RootReply{Size: own.Size, Root: own.Root}
+		return RootHashReply{Size: own.Size, Root: own.Root}
 	}
 
-	var reply RootReply
+	var reply RootHashReply
 	_ = r.Others.Call(ctx, name, peerrpc.MethodLogRoot, request, &reply)
 	r.Objections.exchange(reply.Objections) // stores the voter's objections
 	return reply

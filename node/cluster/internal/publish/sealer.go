@@ -54,17 +54,17 @@ type Sealer struct {
 // registries. The second result is true if that version lists logKey, the public key of this registry's log.
 type ZoneVersionFunc func(logKey string) (version registry.ZoneVersion, admitted bool)
 
-// Run calls Step whenever work may be due, until the node closes or fails.
+// Run calls PublishAndProposeSeal whenever work may be due, until the node closes or fails.
 func (s *Sealer) Run() {
 	defer s.Publisher.Cosigner.close()
 	ctx, cancel := context.WithCancel(s.Life.Context())
 	defer cancel()
 
 	for {
-		// Subscribe before Step reads the log, so that no entry is missed between the two calls.
+		// Subscribe before PublishAndProposeSeal reads the log, so that no entry is missed between the two calls.
 		const wakeOnSeals = false // a seal needs no further seal, so wake only for clients' writes
 		grown := s.State.NextAppendSignal(wakeOnSeals)
-		pause, wakeOnGrowth := s.Step(ctx)
+		pause, wakeOnGrowth := s.PublishAndProposeSeal(ctx)
 		if !wakeOnGrowth {
 			grown = nil
 		}
@@ -84,9 +84,9 @@ func (s *Sealer) Run() {
 	}
 }
 
-// Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new log
+// PublishAndProposeSeal publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new log
 // entry should end the sleep early.
-func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
+func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
 	// The first entry of an empty log may enable seals, so it must end the sleep. Check for an empty log before calling
 	// NextSealTime, so that an entry that arrives between the two calls is not missed.
 	logEmpty := s.State.NextPosition() == 0

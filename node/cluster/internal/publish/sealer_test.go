@@ -18,7 +18,7 @@ func TestSealerDetectsFirstEntryAppliedDuringStep(t *testing.T) {
 	n.raiseClusterVersion()
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() { n.installPolicy() }}}
 
-	pause, wakeOnGrowth := sealer.Step(t.Context())
+	pause, wakeOnGrowth := sealer.PublishAndProposeSeal(t.Context())
 	if _, sealsEnabled := n.State.NextSealTime(); !sealsEnabled {
 		t.Fatal("the first policy was not applied during the step")
 	}
@@ -37,7 +37,7 @@ func TestNewLogEntriesDoNotTriggerEarlyBackfill(t *testing.T) {
 	noError(t, err)
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() {}}}
 
-	pause, wakeOnGrowth := sealer.Step(t.Context())
+	pause, wakeOnGrowth := sealer.PublishAndProposeSeal(t.Context())
 	if pause != idleInterval || wakeOnGrowth {
 		t.Errorf("Step = %v, %t, want %v, false", pause, wakeOnGrowth, idleInterval)
 	}

@@ -44,7 +44,7 @@ type Signer struct {
 
 	probeErr lifecycle.LastError // result of the last probe
 	signErr  lifecycle.LastError // result of the last real signature
-	latency  health.Latency
+	latency  health.SlowStreakTracker
 
 	settingsCheckedAt time.Time
 	keyProbedAt       time.Time
@@ -82,7 +82,7 @@ func (s *Signer) timedLogSigner() *logsigner.Signer {
 
 type timedKey struct {
 	jws.Signer
-	latency *health.Latency
+	latency *health.SlowStreakTracker
 }
 
 func (k timedKey) Sign(message []byte) (signature []byte, err error) {

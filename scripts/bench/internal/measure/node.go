@@ -65,7 +65,7 @@ type BenchResult struct {
 
 // Command runs a dcann command against the node, and returns its output.
 func (n *Node) Command(args ...any) (string, error) {
-	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).ProgramCommand(n.site.Program)
+	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).CommandForProgram(n.site.Program)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(arg))
 	}

@@ -21,7 +21,7 @@ func (n *Node) CopyData(to string) error {
 	return n.whileStopped(func() error { return copyData(n.DataDir(), to) })
 }
 
-// SaveDataForRollback kills the node and saves a copy of its data for RollBack. The caller has to start the node again.
+// SaveDataForRollback kills the node and saves a copy of its data for RollBackData. The caller has to start the node again.
 func (n *Node) SaveDataForRollback() error {
 	return n.whileStopped(func() error {
 		err := copyData(n.DataDir(), n.savedDir())
@@ -35,8 +35,8 @@ func (n *Node) SaveDataForRollback() error {
 	})
 }
 
-// RollBack kills the node and replaces its data with the copy that SaveDataForRollback made. The caller has to start the node again.
-func (n *Node) RollBack() error {
+// RollBackData kills the node and replaces its data with the copy that SaveDataForRollback made. The caller has to start the node again.
+func (n *Node) RollBackData() error {
 	return n.whileStopped(func() error {
 		if _, err := os.Stat(n.savedDir()); err != nil {
 			return err
@@ -73,14 +73,14 @@ func syncDisk(dir string) error {
 // ExitUsage is dcann's exit status when it rejects its settings or its data directory.
 const ExitUsage = 2
 
-// Exit is the result of a process that was started on the wrong data.
-type Exit struct {
+// ExitResult is the result of a process that was started on the wrong data.
+type ExitResult struct {
 	Code   int // the exit status; -1 if it had to be killed
 	Stderr string
 }
 
 // LastError returns the error message that the process printed as it exited. It is empty if the process had to be killed.
-func (e Exit) LastError() string {
+func (e ExitResult) LastError() string {
 	i := max(strings.LastIndex(e.Stderr, "dcann: "), strings.LastIndex(e.Stderr, `"msg":"exiting"`)) // text or JSON log format
 	if e.Code < 0 || i < 0 {
 		return ""
@@ -88,7 +88,7 @@ func (e Exit) LastError() string {
 	return strings.TrimSpace(e.Stderr[i:])
 }
 
-func (e Exit) String() string {
+func (e ExitResult) String() string {
 	if e.Code < 0 {
 		return "it did not end, but ran on these data"
 	}
@@ -97,7 +97,7 @@ func (e Exit) String() string {
 
 // RunOnForeignData kills the node and runs it on a data directory that is not its own, until it exits, becomes ready, or ctx is
 // done. The caller has to start the node again.
-func (n *Node) RunOnForeignData(ctx context.Context, data string) (end Exit, err error) {
+func (n *Node) RunOnForeignData(ctx context.Context, data string) (end ExitResult, err error) {
 	err = n.whileStopped(func() (err error) {
 		end, err = n.runUnready(ctx, data)
 		return err
@@ -107,7 +107,7 @@ func (n *Node) RunOnForeignData(ctx context.Context, data string) (end Exit, err
 
 // RunOnSwappedData kills two nodes and runs each on the other's data, as RunOnForeignData does. The caller has to start both
 // again.
-func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (ofA, ofB Exit, err error) {
+func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (ofA, ofB ExitResult, err error) {
 	err = a.whileStopped(func() error {
 		return b.whileStopped(func() error {
 			other := make(chan error, 1)
@@ -126,13 +126,13 @@ func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (ofA, ofB Exit
 
 // RunClone runs a second process with the node's name, on a copy of its data and at a spare address, until that process exits or
 // ctx is done. The original node keeps running.
-func (n *Node) RunClone(ctx context.Context, data string) (Exit, error) {
+func (n *Node) RunClone(ctx context.Context, data string) (ExitResult, error) {
 	peer, http := n.fleet.wires.Addresses(spareHost)
 	return n.runOnce(ctx, spareHost, "DCANN_DATA="+data, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
 }
 
 // runUnready runs a stopped node on a data directory that is not its own, until it exits, becomes ready, or ctx is done.
-func (n *Node) runUnready(ctx context.Context, data string) (Exit, error) {
+func (n *Node) runUnready(ctx context.Context, data string) (ExitResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	watch.Go(func() {
@@ -148,17 +148,17 @@ func (n *Node) runUnready(ctx context.Context, data string) (Exit, error) {
 
 // runOnce runs "dcann serve" for the node, unsupervised, until it exits or ctx is done. For the parameters host and env, see
 // Node.command.
-func (n *Node) runOnce(ctx context.Context, host int, env ...string) (Exit, error) {
+func (n *Node) runOnce(ctx context.Context, host int, env ...string) (ExitResult, error) {
 	log, err := n.openLog()
 	if err != nil {
-		return Exit{}, err
+		return ExitResult{}, err
 	}
 	defer log.Close()
 	cmd := n.command(host, env...)
 	r, err := proc.Exec(ctx, cmd)
 	if cmd.ProcessState == nil { // the process never started; if it had, err would only mean that ctx is done
-		return Exit{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
+		return ExitResult{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
 	_, err = log.WriteString(r.Stdout + r.Stderr)
-	return Exit{r.Code, r.Stderr}, err
+	return ExitResult{r.Code, r.Stderr}, err
 }

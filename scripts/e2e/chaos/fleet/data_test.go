@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The socket that a killed process leaves behind must not break SaveDataForRollback or RollBack.
+// The socket that a killed process leaves behind must not break SaveDataForRollback or RollBackData.
 func TestRollBackRestoresSavedData(t *testing.T) {
 	t.Parallel()
 	dir := testkit.SocketDir(t)
@@ -44,7 +44,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 	}
 	write("raft/log", "new")
 	write("raft/more", "new")
-	if err := n.RollBack(); err != nil {
+	if err := n.RollBackData(); err != nil {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(filepath.Join(n.DataDir(), "raft/log")); err != nil || string(text) != "old" {
@@ -56,7 +56,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 	if want := []string{filepath.Join(n.DataDir(), "raft/log")}; err != nil || !slices.Equal(files, want) {
 		t.Errorf("got %v, %v, want %v alone", files, err, want)
 	}
-	if err := n.RollBack(); err == nil {
+	if err := n.RollBackData(); err == nil {
 		t.Error("the same copy was put back twice")
 	}
 }
@@ -65,10 +65,10 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 func TestLastErrorIsExtractedFromProcessOutput(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
-	if got, want := (Exit{ExitUsage, output}).LastError(), "dcann: usage: the data of node n1\nsecond line"; got != want {
+	if got, want := (ExitResult{ExitUsage, output}).LastError(), "dcann: usage: the data of node n1\nsecond line"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := (Exit{-1, output}).LastError(); got != "" {
+	if got := (ExitResult{-1, output}).LastError(); got != "" {
 		t.Errorf("killed process: got the verdict %q, want none", got)
 	}
 }

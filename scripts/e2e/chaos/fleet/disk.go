@@ -212,10 +212,10 @@ func (d *disk) free() error {
 	return errors.Join(dir.Sync(), dir.Close()) // otherwise a power cut brings the ballast back
 }
 
-// FillDisk allocates disk space until only the given number of bytes is free. FreeDiskSpace releases the space.
+// FillDisk allocates disk space until only the given number of bytes is free. UnfillDisk releases the space.
 func (n *Node) FillDisk(left int64) error { return n.disk.fill(left) }
 
-func (n *Node) FreeDiskSpace() error { return n.disk.free() }
+func (n *Node) UnfillDisk() error { return n.disk.free() }
 
 // FreezeDisk makes every write wait until ThawDisk.
 func (n *Node) FreezeDisk() error { return n.disk.freeze() }

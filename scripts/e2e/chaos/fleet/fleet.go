@@ -72,7 +72,7 @@ func New(s *sitetest.Site, c Config) *Fleet {
 	}
 
 	s.T.Cleanup(f.stop)
-	proc.Output(s.T, s.ProgramCommand(s.Program, args...))
+	proc.Output(s.T, s.CommandForProgram(s.Program, args...))
 	return f
 }
 
@@ -128,7 +128,7 @@ func (f *Fleet) SupportsClockFaults() bool { return f.clocks }
 
 // Command runs dcann as an operator would, and returns its output.
 func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
-	r, err := proc.Exec(ctx, f.site.ProgramCommand(f.site.Program, args...))
+	r, err := proc.Exec(ctx, f.site.CommandForProgram(f.site.Program, args...))
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 

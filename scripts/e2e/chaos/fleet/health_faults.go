@@ -26,9 +26,9 @@ func (n *Node) FailDiskWrites() error {
 	return nil
 }
 
-// ExhaustFileDescriptors sets the running process's file descriptor limit to 0, so that it cannot open files or connections.
+// SetFileDescriptorsExhausted sets the running process's file descriptor limit to 0, so that it cannot open files or connections.
 // Passing false lifts the limit.
-func (n *Node) ExhaustFileDescriptors(starve bool) error {
+func (n *Node) SetFileDescriptorsExhausted(starve bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {
@@ -50,9 +50,9 @@ func (n *Node) ExhaustFileDescriptors(starve bool) error {
 	return err
 }
 
-// BlockPort drops all packets sent from the node's peer port, as a firewall would. The node can still dial its peers. It needs
+// BlockPeerPort drops all packets sent from the node's peer port, as a firewall would. The node can still dial its peers. It needs
 // Config.Namespaces.
-func (n *Node) BlockPort() (undo func() error, _ error) {
+func (n *Node) BlockPeerPort() (undo func() error, _ error) {
 	spaces, ok := n.fleet.wires.(*namespaces)
 	if !ok {
 		return nil, errors.New("loopback: nothing to block")

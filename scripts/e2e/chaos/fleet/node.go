@@ -101,7 +101,7 @@ func (n *Node) spawn() error {
 // env overrides the node's usual environment.
 func (n *Node) command(host int, env ...string) *exec.Cmd {
 	s := n.site.WithCommandPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
-	return s.ProgramCommand(s.Program, "serve", "--config", n.ConfigFile())
+	return s.CommandForProgram(s.Program, "serve", "--config", n.ConfigFile())
 }
 
 // supervise waits for p to exit, and restarts the node unless it was stopped on purpose.

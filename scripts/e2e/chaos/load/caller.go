@@ -143,7 +143,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	e.Node = n.Name
 	e.Staleness = history.NoStaleness
 	e.Call = c.now()
-	e.Return = history.NeverReturned
+	e.Return = history.UnknownReturnTime
 	e.Skew = c.skew()
 	e.Outcome = history.Unknown
 

@@ -24,13 +24,13 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 	defer l.claims.free(n)
 
 	l.config.Log.Info("full disk", "node", n.Name, "left", left)
-	defer func() { err = errors.Join(err, n.FreeDiskSpace()) }()
+	defer func() { err = errors.Join(err, n.UnfillDisk()) }()
 	if err := n.FillDisk(left); err != nil {
 		return err
 	}
 	l.pause(ctx, 500, 1200)
 
-	if err := n.FreeDiskSpace(); err != nil {
+	if err := n.UnfillDisk(); err != nil {
 		return err
 	}
 	l.recovered(ctx, FullDisk, n)

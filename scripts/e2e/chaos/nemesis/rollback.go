@@ -52,7 +52,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 	if together {
 		err = l.rollBackTogether(ctx, n)
 	} else {
-		err = errors.Join(n.RollBack(), n.Start())
+		err = errors.Join(n.RollBackData(), n.Start())
 	}
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
 	for _, other := range l.fleet.Nodes() {
 		other.Kill()
 	}
-	err := errors.Join(n.RollBack(), n.Start(), behind.Start())
+	err := errors.Join(n.RollBackData(), n.Start(), behind.Start())
 	l.pause(ctx, 1500, 2500)
 	for _, other := range l.fleet.Nodes() {
 		err = errors.Join(err, other.Start())

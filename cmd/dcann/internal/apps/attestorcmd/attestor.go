@@ -270,7 +270,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 		Checks: func() readiness.List {
 			return readiness.List{
 				readiness.Fail.Check("attesting", handler.CheckReady()),
-				readiness.Warn.CheckFromMessages("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
+				readiness.Warn.NewCheckFromMessages("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
 			}
 		}}, nil
 }

@@ -138,7 +138,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 				return err
 			}
 		}
-		var count coalition.AnswerCountResult
+		var count coalition.TallyResult
 		if err := o.Call(ctx, http.MethodPost, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), nil, &count); err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 	})
 }
 
-func inWords(c *coalition.AnswerCountResult) string {
+func inWords(c *coalition.TallyResult) string {
 	var parts []string
 	for _, o := range coalition.GrantOutcomes {
 		if n := c.Outcomes[o]; n > 0 || o == coalition.Counted {

@@ -158,7 +158,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 		err := c.PollNow(r.Context())
 		return c.Status(), err
 	}))
-	admin.Handle("POST "+pathPublish, adminrpc.JSONHandler(func(r *http.Request) (*coalition.AnswerCountResult, error) {
+	admin.Handle("POST "+pathPublish, adminrpc.JSONHandler(func(r *http.Request) (*coalition.TallyResult, error) {
 		httpservice.AddLogAttrs(r, "partial", r.FormValue("partial"))
 		return c.PublishTableNow(r.Context(), r.FormValue("partial") == "true")
 	}))
@@ -200,9 +200,9 @@ func checks(s coalition.Status) readiness.List {
 		}
 	}
 	return readiness.List{
-		readiness.Fail.CheckFromMessages("record", s.Problem),
-		readiness.Warn.CheckFromMessages("count", s.Failure),
-		readiness.Warn.CheckFromMessages("vaults", vaults...),
+		readiness.Fail.NewCheckFromMessages("record", s.Problem),
+		readiness.Warn.NewCheckFromMessages("count", s.Failure),
+		readiness.Warn.NewCheckFromMessages("vaults", vaults...),
 	}
 }
 

@@ -68,7 +68,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	if err != nil {
 		return err
 	}
-	by, err := proving.SignerFor(own, key)
+	by, err := proving.NewGrantSigner(own, key)
 	if err != nil {
 		return err
 	}

@@ -120,7 +120,7 @@ func showGranted(s *program.Session, access *company.Access, asks []grant.LinkAs
 		l := access.Link(asked.Kind).Attested
 		links = append(links, l)
 		s.Say("verified: %s link issued by the attestor %s, assurance %s%s",
-			l.Kind, l.Iss, l.Assurance, text.PrefixIfSet(": ", attest.FormatClaims(l)))
+			l.Kind, l.Iss, l.Assurance, text.PrefixIfNotEmpty(": ", attest.FormatClaims(l)))
 	}
 
 	return s.Show(struct {

@@ -88,8 +88,8 @@ func printReceipt(s *program.Session, r company.Receipt) error {
 		event += ": " + render.VaultRestoreNote
 	}
 	return program.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
-		text.PrefixIfSet(" ", r.Path), text.PrefixIfSet("/", r.File), text.PrefixIfSet(" by ", string(r.Successor)),
-		text.PrefixIfSet("  FAULT: ", line.Fault))
+		text.PrefixIfNotEmpty(" ", r.Path), text.PrefixIfNotEmpty("/", r.File), text.PrefixIfNotEmpty(" by ", string(r.Successor)),
+		text.PrefixIfNotEmpty("  FAULT: ", line.Fault))
 }
 
 func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
@@ -118,6 +118,6 @@ func runFetchGiveUp(ctx context.Context, opts *grantOptions) error {
 		if err != nil {
 			return err
 		}
-		return opts.session.ReportDone(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()}, "the grant %s has ended", r.Grant)
+		return opts.session.ReportSuccess(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()}, "the grant %s has ended", r.Grant)
 	})
 }

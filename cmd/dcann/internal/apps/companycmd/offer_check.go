@@ -87,6 +87,6 @@ func servedOffers(ctx context.Context, s *program.Session, id registry.ID, path 
 	if err != nil {
 		return party, nil, err
 	}
-	file, err := offers.Fetch(ctx, transport, party.Record.Domain)
+	file, err := offers.FetchOffersFile(ctx, transport, party.Record.Domain)
 	return party, file, err
 }

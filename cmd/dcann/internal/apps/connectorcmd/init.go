@@ -222,7 +222,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 		d.Record.Uses = append(d.Record.Uses, uncovered(uses, d.Record.Uses)...) // existing uses stay accredited
 		return d, nil
 	}
-	if _, _, err := change.Submit(ctx, add); err != nil {
+	if _, _, err := change.DraftAndSubmit(ctx, add); err != nil {
 		return r, err
 	}
 	return o.dir.FetchOrgRecord(ctx, id, registry.RoleRecipient)

@@ -104,7 +104,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 			return nil, err
 		}
 	}
-	if s.BackupRecipient, err = o.dir.MakeBackupKey(ctx, registry.ID(s.Company)); err != nil {
+	if s.BackupRecipient, err = o.dir.CreateBackupKeyIfRequired(ctx, registry.ID(s.Company)); err != nil {
 		return nil, err
 	}
 	return orginit.RenderConfigTemplate(settingsTemplate, s)
@@ -159,7 +159,7 @@ func (o *initOptions) adopt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := o.session.Keyring().PublicKey(s.SignKey); err != nil {
+	if _, _, err := o.session.Keyring().ResolvePublicKey(s.SignKey); err != nil {
 		return err
 	}
 

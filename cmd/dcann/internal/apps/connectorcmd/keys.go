@@ -37,6 +37,6 @@ Restart your applications afterwards, because they may have cached the old publi
 		if err := o.Call(ctx, http.MethodPost, pathRotateKeys, nil, nil); err != nil {
 			return err
 		}
-		return a.ReportDone(struct{}{}, "replaced the login keys: restart your applications")
+		return a.ReportSuccess(struct{}{}, "replaced the login keys: restart your applications")
 	})
 }

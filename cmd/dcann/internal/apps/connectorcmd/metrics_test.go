@@ -30,7 +30,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		w := gatetest.NewWithHTTPS(t)
 		v := w.Vault(nil)
 		shop := w.Company(nil)
-		alice := w.Passport()
+		alice := w.NewPassport()
 		var repaired atomic.Bool
 		receiver := w.StartServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if !repaired.Load() {
@@ -74,7 +74,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 
 		// A new customer causes a webhook, which fails until the receiver is repaired.
 		path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
-		rogue.Must(c.Store.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: alice.ID,
+		rogue.Must(c.Store.AddCustomer(ctx, customers.AddCustomerParams{Application: "shop", Passport: alice.ID,
 			Grant: alice.GiveGrant(v, w.DraftGrant(v, shop, path))}))
 		after(4*time.Minute, "", "0")
 		after(2*time.Minute, "the webhook of the application shop keeps failing: "+

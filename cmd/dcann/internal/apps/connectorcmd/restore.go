@@ -52,10 +52,10 @@ delete them again. The login keys are new, so logins in progress must start agai
 }
 
 func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o *backupflags.Restore, args []string) error {
-	if err := o.Begin(a); err != nil {
+	if err := o.Configure(a); err != nil {
 		return err
 	}
-	if err := s.Configure(); err != nil {
+	if err := s.ApplyEnvAndConfigFile(); err != nil {
 		return err
 	}
 	if s.Service.Data == "" && !o.IsTestRestore && !o.PlanOnly {
@@ -89,7 +89,7 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
 	a.Say("the connector will make new login keys: restart your applications once it runs")
-	return a.ReportDone(done, "restored the %s", describeBackup(done))
+	return a.ReportSuccess(done, "restored the %s", describeBackup(done))
 }
 
 func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) (none connector.BackupInfo, err error) {
@@ -120,7 +120,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
 
-	contacts, err := customers.ListServersToContact(ctx, rows)
+	contacts, err := customers.ListOutboundTargets(ctx, rows)
 	if err != nil {
 		a.Say("WARNING: cannot tell which webhooks and vaults the connector will call: %v", err)
 		return

@@ -29,7 +29,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHook
 	settings.SetDefaultLogger(login.NewRateLimitedLogger(env.Log)) // zitadel/oidc logs each rejection to the default logger
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
-		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
+		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckNoPreviousRun,
 		Clients: env.Clients}
 	config.Vaults, err = env.Session.Network().PublicOnlyTransport()
 	if r.private {
@@ -64,7 +64,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHook
 	}
 
 	env.Metrics.MustRegister(metrics(c))
-	lastBackup := env.OpenLastBackupTimestamp()
+	lastBackup := env.RegisterLastBackupMetric()
 	check := r.newRollbackCheck(ctx, env, config.Rows, lastBackup)
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config, check))

@@ -71,7 +71,7 @@ func (r *role) Check(s *settings.Settings) error {
 		return errors.New("the setting 'epoch' is 0: expected the company's ownership epoch, " +
 			"which starts at 1 (dcann org show prints it)")
 	}
-	if lastbackup.InFuture(r.acceptLoss, time.Now()) {
+	if lastbackup.IsInFuture(r.acceptLoss, time.Now()) {
 		return errors.New("the time in --accept-loss is in the future: expected the value that the connector's error gives")
 	}
 	return cmp.Or(s.RequireNonEmpty("url"), settingtag.Validate(r.settings))
@@ -123,7 +123,7 @@ func (r *role) addScope(e settings.YAMLEntry) error {
 	f.Lookup("since").Hidden = true
 	f.Lookup("redirect-uri").Hidden = true
 	settings.AnnotateFlags(f, settings.IsPath, "terms-file")
-	if err := e.Apply(f); err != nil {
+	if err := e.ApplyToFlags(f); err != nil {
 		return err
 	}
 
@@ -131,7 +131,7 @@ func (r *role) addScope(e settings.YAMLEntry) error {
 		_ = f.Set("shape", shape) // cannot fail
 	}
 	ownUse := f.Changed("action") || f.Changed("frequency")
-	if err := r.defaults.Apply(f); err != nil {
+	if err := r.defaults.ApplyToFlags(f); err != nil {
 		return fmt.Errorf("scope-defaults: %w", err)
 	}
 	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // a links-only scope ignores the default action and frequency
@@ -165,7 +165,7 @@ func parseApplication(e settings.YAMLEntry) (a customers.Application, secret, we
 	secret = addSecret(f, "secret")
 	webhookSecret = addSecret(f, "webhook-secret")
 
-	err = e.Apply(f)
+	err = e.ApplyToFlags(f)
 	return a, secret, webhookSecret, err
 }
 
@@ -184,7 +184,7 @@ func (r *role) addApplication(e settings.YAMLEntry) error {
 		return err
 	}
 
-	shared := func(b customers.Application) bool { return slices.ContainsFunc(secrets, b.HasSecret) }
+	shared := func(b customers.Application) bool { return slices.ContainsFunc(secrets, b.MatchesSecret) }
 	switch {
 	case secrets == nil || slices.ContainsFunc(secrets, func(s string) bool { return len(s) < minSecret }):
 		return fmt.Errorf(`expected a secret of at least %d characters, such as that of "openssl rand -hex 32"`, minSecret)
@@ -257,7 +257,7 @@ func (r *role) addOffer(e settings.YAMLEntry) (err error) {
 	f.StringVar(&o.Application, "application", "", "")
 	scopes := f.StringSlice("scopes", nil, "")
 	page := f.String("redirect-uri", "", "")
-	if err := e.Apply(f); err != nil {
+	if err := e.ApplyToFlags(f); err != nil {
 		return err
 	}
 

@@ -39,7 +39,7 @@ upstream's failure names the request and the expected response. The exit code is
 		"upstream-auth-file")
 	stores := &roleOf(s).stores
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := s.Configure(); err != nil {
+		if err := s.ApplyEnvAndConfigFile(); err != nil {
 			return err
 		}
 		if err := cmp.Or(stores.check(), stores.loadUpstream("")); err != nil {

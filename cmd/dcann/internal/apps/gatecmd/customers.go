@@ -288,6 +288,6 @@ with the device could then destroy data permanently.`,
 		if err := o.longCall(ctx, admin.PathPurge, admin.Request{Passport: id}, &after); err != nil {
 			return err
 		}
-		return a.ReportDone(after, "purged; %s now has %s", id, describeData(after))
+		return a.ReportSuccess(after, "purged; %s now has %s", id, describeData(after))
 	})
 }

@@ -81,7 +81,7 @@ func runErase(ctx context.Context, o *operator, in admin.Request) error {
 	}
 	if done.Undecided != "" {
 		o.Say("WARNING: the customer's grants give no access, but have not ended yet: %s", done.Undecided)
-		return o.ReportDone(done, "erased the files of %s. The customer has the status erasing until the passport's registry responds, "+
+		return o.ReportSuccess(done, "erased the files of %s. The customer has the status erasing until the passport's registry responds, "+
 			"and then the gate finishes the erase", in.Passport)
 	}
 	if done.Searching {
@@ -97,10 +97,10 @@ func runErase(ctx context.Context, o *operator, in admin.Request) error {
 			"If a restore has lost this customer, a folder that you gave them at an upstream still has its files: " +
 			`repeat "dcann gate place add", and erase again`)
 		if done.Searching {
-			return o.ReportDone(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
+			return o.ReportSuccess(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
 		}
-		return o.ReportDone(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
+		return o.ReportSuccess(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
 	}
-	return o.ReportDone(done, "erased %s; earlier backups still have the customer's data, "+
+	return o.ReportSuccess(done, "erased %s; earlier backups still have the customer's data, "+
 		"so keep the revocation journal while you keep them", in.Passport)
 }

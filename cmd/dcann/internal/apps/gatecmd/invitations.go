@@ -147,7 +147,7 @@ dcann gate invitation list.`,
 		if err := o.longCall(ctx, admin.PathCancelInvitation, in, nil); err != nil { // the gate may have to search for the id
 			return err
 		}
-		return o.ReportDone(in, "cancelled the invitation %s", args[0])
+		return o.ReportSuccess(in, "cancelled the invitation %s", args[0])
 	})
 
 	c := cli.NewGroupCommand("invitation", "list and cancel invitations", "To create an invitation, use dcann gate invite.", list, cancel)

@@ -180,7 +180,7 @@ func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitat
 }
 
 func reportInvited(o *operator, c inviteCounts, out string) error {
-	err := o.ReportDone(c, "accounts invited: %d; invited before: %d; refused: %d. Keep %s private: it has the only copy of the codes",
+	err := o.ReportSuccess(c, "accounts invited: %d; invited before: %d; refused: %d. Keep %s private: it has the only copy of the codes",
 		c.Invited, c.Earlier, c.Refused, out)
 	if err == nil && c.Refused > 0 {
 		return errtag.Usagef("some accounts got no invitation: correct the lines above, and run the command again. " +

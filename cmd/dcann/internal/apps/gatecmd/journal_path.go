@@ -81,7 +81,7 @@ func (r *role) warnings(s *settings.Settings) []string {
 // journalIsBesideStore reports whether both the journal and the store are in the data directory. It returns false in a test
 // country, where that is allowed.
 func (r *role) journalIsBesideStore(s *settings.Settings) bool {
-	if r.stores.store != "" || s.Organisation().Country().UserAssigned() {
+	if r.stores.store != "" || s.OrganisationID().Country().UserAssigned() {
 		return false
 	}
 	below, err := filepath.Rel(hostfs.RealPath(s.Service.Data), hostfs.RealPath(filepath.Dir(r.revocationsPath(s))))
@@ -96,7 +96,7 @@ func isAbsent(path string) bool {
 // forecastHold warns if the journal is older than its backups. At its next start, the gate would then refuse to make backups, and
 // deny all access under grants.
 func (r *role) forecastHold(s *settings.Settings) []error {
-	why := admin.PredictSuspensionAtStartup(r.adminEnv(s))
+	why := admin.PredictGrantSuspension(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {
 		return nil
 	}

@@ -39,6 +39,6 @@ on one of the gates that share --store. It is safe to rerun.`,
 		if err := o.longCall(ctx, admin.PathPromote, admin.Request{}, nil); err != nil {
 			return err
 		}
-		return o.ReportDone(admin.Request{}, "this gate is the original, and its jobs may delete files")
+		return o.ReportSuccess(admin.Request{}, "this gate is the original, and its jobs may delete files")
 	})
 }

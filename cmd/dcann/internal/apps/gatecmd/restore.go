@@ -131,7 +131,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
 				o.Backup = "" // the main backup is fine, so do not advise an older one
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
-					o.plan.Alternative, err, gatebackups.TestRestoreSettingsAdvice)
+					o.plan.Alternative, err, gatebackups.AdviceToAvoidTestingSecondBackup)
 			}
 			return found, nil
 		})
@@ -152,7 +152,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	o.WaitUntil(ctx, nextSecond)
 
 	o.warn(a, done)
-	return a.ReportDone(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
+	return a.ReportSuccess(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
 }
 
 // servedTimelines returns the timeline IDs recorded in the .origin files of these journals.
@@ -200,7 +200,7 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 // complete loads and validates the settings, and adds the gate's own journal to o.replay.
 func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	s := o.settings
-	if err := cmp.Or(o.Begin(s.Session), s.Configure(), o.role.stores.check()); err != nil {
+	if err := cmp.Or(o.Configure(s.Session), s.ApplyEnvAndConfigFile(), o.role.stores.check()); err != nil {
 		return err
 	}
 	if err := o.LocateBackup(s.Backups, args); err != nil {

@@ -29,7 +29,7 @@ func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	r.stores.add(f)
-	r.follow.Add(f)
+	r.follow.AddFlag(f)
 	s.Forecast = r.forecast
 	settings.BindStructFlags(f, r)
 	settings.BindStructFlags(f, &r.config)

@@ -127,7 +127,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 	if err != nil {
 		return nil, err
 	}
-	if s.BackupRecipient, err = dir.MakeBackupKey(ctx, ""); err != nil {
+	if s.BackupRecipient, err = dir.CreateBackupKeyIfRequired(ctx, ""); err != nil {
 		return nil, err
 	}
 

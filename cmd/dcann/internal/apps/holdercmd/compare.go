@@ -28,7 +28,7 @@ with added noise. DID is the coalition's identifier.`,
 		newCompareQuestionsCommand(s), newCompareAnswerCommand(s), newCompareShowCommand(s), newCompareWithdrawCommand(s))
 }
 
-func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*compare.Coalition, error) {
+func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*compare.CoalitionClient, error) {
 	id, err := program.ParseID(typed)
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		opts.session.Say("your answer counts only in comparison tables that are made before your identity link expires: " +
 			"after that, get a new link, and answer again")
 	}
-	return opts.session.ReportDone(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
+	return opts.session.ReportSuccess(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 }
 
 func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
@@ -202,5 +202,5 @@ func runCompareWithdraw(ctx context.Context, opts *argsOptions, p *holder.Passpo
 	if err := p.Coalitions.WithdrawAnswers(ctx, id); err != nil {
 		return err
 	}
-	return opts.session.ReportDone(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
+	return opts.session.ReportSuccess(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
 }

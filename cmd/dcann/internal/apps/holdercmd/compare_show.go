@@ -72,7 +72,7 @@ func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	return opts.session.Show(s, func(w io.Writer) { s.print(w, c) })
 }
 
-func (s comparisonView) print(w io.Writer, c *compare.Coalition) {
+func (s comparisonView) print(w io.Writer, c *compare.CoalitionClient) {
 	q := c.Questions
 	texts := c.Questions.Texts["en"]
 

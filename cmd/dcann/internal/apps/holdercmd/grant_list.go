@@ -83,7 +83,7 @@ func showGrants(s *program.Session, list []*holder.Grant) error {
 	return render.ShowTable(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
 		strands := strings.Join(g.Strands, ",")
 		if len(g.Shapes) > 0 {
-			strands += " (only " + strings.Join(g.Shapes, ",") + text.PrefixIfSet(" since ", g.Since) + ")"
+			strands += " (only " + strings.Join(g.Shapes, ",") + text.PrefixIfNotEmpty(" since ", g.Since) + ")"
 		}
 		until := "?"
 		if !g.Expires.IsZero() {

@@ -32,7 +32,7 @@ func addLinkFolderFlags(c *cobra.Command, at *holder.IdentityLinkVaultOptions) {
 }
 
 func showLink(s *program.Session, l *holder.IdentityLink) error {
-	return s.ReportDone(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.FormatClaims(l.Attested))
+	return s.ReportSuccess(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.FormatClaims(l.Attested))
 }
 
 type linkGetOptions struct {
@@ -185,5 +185,5 @@ func runLinkRemove(ctx context.Context, opts *argsOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	return opts.session.ReportDone(l, "deleted your %s link of %s", l.Kind, l.By)
+	return opts.session.ReportSuccess(l, "deleted your %s link of %s", l.Kind, l.By)
 }

@@ -35,7 +35,7 @@ saves.`,
 }
 
 func runOwed(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	grants, unreached := p.Grants.CompleteHistory(ctx, opts.args...)
+	grants, unreached := p.Grants.HistoryFromAllVaults(ctx, opts.args...)
 	if grants == nil && unreached != nil {
 		return unreached
 	}
@@ -54,7 +54,7 @@ func runOwed(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 		render.WriteTable(w, statement.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l debts.Line) []string {
 			return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10),
 				strconv.FormatInt(l.Accesses, 10),
-				l.Owed + text.PrefixIfSet(" ", l.Promise.Currency), string(l.Grant[:holder.ShortGrantIDLen])}
+				l.Owed + text.PrefixIfNotEmpty(" ", l.Promise.Currency), string(l.Grant[:holder.ShortGrantIDLen])}
 		})
 		for _, t := range statement.Totals {
 			_ = program.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed,

@@ -71,6 +71,6 @@ func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *hold
 	if err != nil {
 		return err
 	}
-	return opts.session.ReportDone(closed, "your passport is deactivated. After 72 hours you can erase it: dcann passport erase %s",
+	return opts.session.ReportSuccess(closed, "your passport is deactivated. After 72 hours you can erase it: dcann passport erase %s",
 		closed.ID)
 }

@@ -134,7 +134,7 @@ func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Pas
 }
 
 func (opts *strandMoveOptions) report(result any, moved holder.MoveResult) error {
-	return opts.session.ReportDone(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
+	return opts.session.ReportSuccess(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
 		text.Plural(len(moved.Strands), "strand", "strands"),
 		text.Plural(len(moved.Grants), "grant", "grants"))
 }
@@ -157,7 +157,7 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 	if failed != nil && all == nil {
 		return failed
 	}
-	return errors.Join(failed, opts.session.ReportDone(all, "cancelled %s", text.Plural(len(all), "move", "moves")))
+	return errors.Join(failed, opts.session.ReportSuccess(all, "cancelled %s", text.Plural(len(all), "move", "moves")))
 }
 
 func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {

@@ -68,11 +68,11 @@ func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport)
 	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider),
 		Visibility: registry.Visibility(opts.flags.Visibility),
 		Class:      cli.ExpandVocabularyTerms(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
-	added, err := p.Vaults.Add(ctx, want, opts.invitation)
+	added, err := p.Vaults.AddStrand(ctx, want, opts.invitation)
 	if err != nil {
 		return err
 	}
-	return opts.session.ReportDone(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
+	return opts.session.ReportSuccess(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
 		added.ID)
 }
 
@@ -176,7 +176,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		return err
 	}
 
-	moves, _ := p.Moves.ListRecordedUnfinished(ctx, strand)
+	moves, _ := p.Moves.ListRecordedUnfinishedMoves(ctx, strand)
 	warnOfMoves(opts.session, moves)
 	return showItems(opts.session, items)
 }
@@ -233,12 +233,12 @@ func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) erro
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}
-		return opts.session.ReportDone(fileView{Strand: strand}, "strand %s is deleted", strand)
+		return opts.session.ReportSuccess(fileView{Strand: strand}, "strand %s is deleted", strand)
 	}
 	if err := p.Trash.DeleteFile(ctx, strand, name); err != nil {
 		return err
 	}
-	return opts.session.ReportDone(fileView{Strand: strand, Name: name}, "deleted %s", path)
+	return opts.session.ReportSuccess(fileView{Strand: strand, Name: name}, "deleted %s", path)
 }
 
 type vaultUndeleteOptions struct {

@@ -54,7 +54,7 @@ func runVaultExport(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	if made == nil {
 		return err
 	}
-	return errors.Join(err, opts.session.ReportDone(made, "%s", contentInWords(made)))
+	return errors.Join(err, opts.session.ReportSuccess(made, "%s", contentInWords(made)))
 }
 
 // showProgress displays an export's progress for each strand.

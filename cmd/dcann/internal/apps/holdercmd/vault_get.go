@@ -115,7 +115,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		if view.Skipped, err = hasContent(target, file); !view.Skipped {
 			return cmp.Or(err, errtag.Usage(refusal))
 		}
-		return opts.session.ReportDone(view, "%s is unchanged", target)
+		return opts.session.ReportSuccess(view, "%s is unchanged", target)
 	}
 
 	progress := opts.session.NewProgress(name)
@@ -124,7 +124,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	if err != nil {
 		return cannotWrite(target, err)
 	}
-	return opts.session.ReportDone(view, "wrote %s", target)
+	return opts.session.ReportSuccess(view, "wrote %s", target)
 }
 
 // hasContent reports whether the local file at path has the same content as download, whose body it may consume. It returns an

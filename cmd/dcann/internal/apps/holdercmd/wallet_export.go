@@ -86,11 +86,11 @@ func runWalletExport(opts *walletExportOptions) error {
 		return nil
 	}
 	v := walletExportView{opts.file, string(opts.session.Wallet), files, !opts.plain}
-	return opts.session.ReportDone(v, "%s has %s of %s. %s", v.File, text.Plural(files, "file", "files"), v.Wallet, care)
+	return opts.session.ReportSuccess(v, "%s has %s of %s. %s", v.File, text.Plural(files, "file", "files"), v.Wallet, care)
 }
 
 func encryptExport(s *program.Session, content []byte) ([]byte, error) {
-	passphrase, err := s.Keyring().NewPassphrase("", false)
+	passphrase, err := s.Keyring().ReadNewPassphrase("", false)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func runWalletImport(opts *walletImportOptions) error {
 	if err != nil {
 		return program.ClassifyConfigError(err)
 	}
-	return opts.session.ReportDone(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
+	return opts.session.ReportSuccess(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
 		text.Plural(v.Files, "file", "files"))
 }
 

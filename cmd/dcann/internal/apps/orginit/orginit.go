@@ -172,16 +172,16 @@ func CreateKeyIfMissing(path string) error {
 	return wallet.CreateKey(path, key)
 }
 
-// MakeBackupKey creates the age key for an organisation's backups, unless it exists, and returns its public key. It returns "" if
+// CreateBackupKeyIfRequired creates the age key for an organisation's backups, unless it exists, and returns its public key. It returns "" if
 // the country does not require encrypted backups. If id is empty, the registry's country applies.
-func (d Dir) MakeBackupKey(ctx context.Context, id registry.ID) (recipient string, _ error) {
+func (d Dir) CreateBackupKeyIfRequired(ctx context.Context, id registry.ID) (recipient string, _ error) {
 	country, err := d.Country(ctx, id)
 	if err != nil || !backups.NeedsEncryption(country) {
 		return "", err
 	}
 
 	path := d.Path(backupKeyFile)
-	text, recipient, err := backups.NewKey()
+	text, recipient, err := backups.GenerateAgeKey()
 	if err == nil {
 		err = durable.Create(path, text, 0o600)
 	}

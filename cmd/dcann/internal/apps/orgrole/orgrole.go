@@ -71,13 +71,13 @@ func (r *role) Load(s *settings.Settings) error {
 func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
 	open := func(ctx context.Context, s *orgserver.Server) (*orgserver.AppHooks, error) {
 		parts, err := r.Role.Open(ctx, &Env{env.Settings, s})
-		if err == nil && !env.Organisation().Country().UserAssigned() {
+		if err == nil && !env.OrganisationID().Country().UserAssigned() {
 			env.Marker.Write(env.Log)
 		}
 		return parts, err
 	}
 	if r.proved {
-		open = orgserver.OpenWhenKeyVerified(open, r.Rate)
+		open = orgserver.WithKeyVerification(open, r.Rate)
 	}
 
 	org := &env.Org

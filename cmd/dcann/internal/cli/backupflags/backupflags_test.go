@@ -122,7 +122,7 @@ func TestRehearseFlagTakesEffectEvenIfEmpty(t *testing.T) {
 	if err := c.ParseFlags([]string{"--rehearse", ""}); err != nil {
 		t.Fatal(err)
 	}
-	if err := restore.Begin(&program.Session{Command: c, Now: time.Now}); err != nil || !restore.IsTestRestore {
+	if err := restore.Configure(&program.Session{Command: c, Now: time.Now}); err != nil || !restore.IsTestRestore {
 		t.Errorf("got %v, and a test restore: %t; want a test restore", err, restore.IsTestRestore)
 	}
 }

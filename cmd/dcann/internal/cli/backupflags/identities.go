@@ -28,7 +28,7 @@ func (files *IdentityFiles) AddTo(c *cobra.Command) {
 // NewBackupInput returns a backups.Input that decrypts backups with these identity files.
 func (files IdentityFiles) NewBackupInput(s *program.Session, where settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
-		if settings.IsAgeSecret(path) {
+		if settings.ContainsAgeSecretKey(path) {
 			return nil, errtag.Usagef("--identity is a secret key: expected the name of a file that has the key")
 		}
 		identities, err := readIdentities(s, path)

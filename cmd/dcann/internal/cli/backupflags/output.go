@@ -28,7 +28,7 @@ func NewBackupEnv(s *program.Session, where settings.BackupSettings) backups.Env
 	if s.IsRetryFlagSet() {
 		env.Retry = &s.Retry
 	}
-	if s.OnCommandLine("timeout") {
+	if s.IsFlagOnCommandLine("timeout") {
 		env.Timeout = s.Timeout
 	}
 	return env

@@ -48,7 +48,7 @@ If two timelines overlap, as after starting a server on a test restore, you must
 point. It retries an unavailable bucket for 5 minutes, and resumes where it stopped; --retry changes
 that limit.`
 
-// AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Begin, LocateBackup and
+// AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Configure, LocateBackup and
 // Finish.
 func (r *Restore) AddTo(c *cobra.Command) {
 	c.Long += restoreHelp
@@ -70,8 +70,8 @@ func (r *Restore) AddTo(c *cobra.Command) {
 	program.MetricsFile.DeclareFlag(f, "metrics-file")
 }
 
-// Begin binds r to a session, and rejects conflicting flags.
-func (r *Restore) Begin(s *program.Session) error {
+// Configure binds r to a session, and rejects conflicting flags.
+func (r *Restore) Configure(s *program.Session) error {
 	f := s.Command.Flags()
 	r.session = s
 	r.Print = r.printPlan

@@ -42,11 +42,11 @@ func (a ItemResult) Failure() *registry.Error {
 	return a.Problem.Err()
 }
 
-// Resolver calls report with the result of each item, in order. Every item must have a valid identifier.
-type Resolver func(ctx context.Context, items []Item, report func(ItemResult) error) error
+// ResolveFunc calls report with the result of each item, in order. Every item must have a valid identifier.
+type ResolveFunc func(ctx context.Context, items []Item, report func(ItemResult) error) error
 
-// ResolveAll calls the Resolver for the items with a valid identifier. It reports the other items as failed, without a lookup.
-func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report func(Item, ItemResult) error) error {
+// ResolveAll calls the ResolveFunc for the items with a valid identifier. It reports the other items as failed, without a lookup.
+func (resolve ResolveFunc) ResolveAll(ctx context.Context, items []Item, report func(Item, ItemResult) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found ItemResult) error {
 		it := items[0]

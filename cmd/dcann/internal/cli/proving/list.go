@@ -30,9 +30,9 @@ const (
 // provingAtOnce is the number of identifiers that are looked up concurrently.
 const provingAtOnce = 16
 
-// NewListResolver returns a lists.Resolver that verifies each record. With keepGoing, an outage that outlasts --retry fails only
+// NewListResolver returns a lists.ResolveFunc that verifies each record. With keepGoing, an outage that outlasts --retry fails only
 // that country's rows. Otherwise it aborts the list.
-func (p *Prover) NewListResolver(keepGoing bool) lists.Resolver {
+func (p *Prover) NewListResolver(keepGoing bool) lists.ResolveFunc {
 	return p.NewListResolverWithOptions(ListOptions{KeepGoing: keepGoing})
 }
 
@@ -44,7 +44,7 @@ type ListOptions struct {
 }
 
 // NewListResolverWithOptions is like NewListResolver, with more options.
-func (p *Prover) NewListResolverWithOptions(o ListOptions) lists.Resolver {
+func (p *Prover) NewListResolverWithOptions(o ListOptions) lists.ResolveFunc {
 	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.ItemResult, error) {
 		current := o.Published
@@ -144,9 +144,9 @@ func (p *Prover) noteResult(found *resolver.Result) {
 		return
 	}
 
-	p.outages.Succeeded("", string(found.ID))
+	p.outages.RecordSuccess("", string(found.ID))
 	for provider := range found.Proofs {
-		p.outages.Succeeded("", string(provider))
+		p.outages.RecordSuccess("", string(provider))
 	}
 }
 
@@ -154,6 +154,6 @@ func (p *Prover) noteResult(found *resolver.Result) {
 // still waiting for.
 func (p *Prover) noteFetch(country registry.Country, failure *resolver.Error) {
 	if failure == nil {
-		p.outages.Succeeded(string(country), "")
+		p.outages.RecordSuccess(string(country), "")
 	}
 }

@@ -29,9 +29,9 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// SignerFor returns a grant.Signer for key, with the ID that the key has in the given organisation's record. It fails unless key
+// NewGrantSigner returns a grant.Signer for key, with the ID that the key has in the given organisation's record. It fails unless key
 // is a current signing key of an active organisation.
-func SignerFor(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
+func NewGrantSigner(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
 	}
@@ -161,7 +161,7 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
-	policy := retry.Policy{For: limit, First: retryPause, If: retry.IfErrorIs(resolver.Unreachable)}
+	policy := retry.Policy{For: limit, First: retryPause, If: retry.ErrorMatcher(resolver.Unreachable)}
 	r, err := retry.Do(ctx, policy, func() (*resolver.Result, error) {
 		late.Store(false)
 		return p.Resolver.Find(ctx, string(id), q)

@@ -19,16 +19,16 @@ import (
 // proof of the given record. The id may be empty. FindTrustFile returns cli.ErrNoTrustFile if there is none.
 func FindTrustFile(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
-		return ReadTrust(s.TrustFile)
+		return LoadTrustFile(s.TrustFile)
 	}
 	if s.Wallet == "" {
 		return wallet.Trusted{}, cli.ErrNoTrustFile
 	}
 
-	t, err := ReadTrust(s.Wallet.TrustFile())
+	t, err := LoadTrustFile(s.Wallet.TrustFile())
 	if errors.Is(err, fs.ErrNotExist) && id != "" {
 		_, pinned := s.Wallet.ProofFiles(id)
-		t, err = ReadTrust(pinned)
+		t, err = LoadTrustFile(pinned)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		err = cli.ErrNoTrustFile
@@ -36,7 +36,7 @@ func FindTrustFile(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	return t, err
 }
 
-func ReadTrust(path string) (wallet.Trusted, error) {
+func LoadTrustFile(path string) (wallet.Trusted, error) {
 	text, err := program.ReadTrustFile(path)
 	if err != nil {
 		return wallet.Trusted{}, err
@@ -73,7 +73,7 @@ func PrefetchTrust(s *program.Session) {
 // zoneTrust returns the signers that the root zone requires for b. The returned trust file text also covers the countries that
 // the passport has left, so that b can be verified later without the zone.
 func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
-	z, signers, err := CheckpointSignersFromZone(ctx, s, b.Country())
+	z, signers, err := FetchZoneAndCheckpointSigners(ctx, s, b.Country())
 	if err != nil {
 		return wallet.Trusted{}, err
 	}
@@ -98,9 +98,9 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 	return t, nil
 }
 
-// CheckpointSignersFromZone returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
+// FetchZoneAndCheckpointSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
 // country, and returns program.ErrNoZone if no zone is configured.
-func CheckpointSignersFromZone(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
+func FetchZoneAndCheckpointSigners(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
 	f, err := s.FollowZone(ctx)
 	if err != nil {
 		return nil, nil, err

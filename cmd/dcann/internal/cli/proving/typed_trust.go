@@ -20,10 +20,10 @@ var registryUnchecked = errtag.New("To go on without this check, name the file i
 // VerifyRegistryCheckpoint verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is on the
 // command line.
 func VerifyRegistryCheckpoint(ctx context.Context, s *program.Session, c *client.Client) error {
-	if !s.OnCommandLine("trust") {
+	if !s.IsFlagOnCommandLine("trust") {
 		return nil
 	}
-	trust, err := ReadTrust(s.TrustFile)
+	trust, err := LoadTrustFile(s.TrustFile)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func VerifyRegistryCheckpointIfAvailable(ctx context.Context, s *program.Session
 // FetchRecord fetches a record from c. If --trust is on the command line, it verifies the record against the log. No proof covers
 // the position and time of an organisation's status, so those two fields remain unverified.
 func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
-	if !s.OnCommandLine("trust") {
+	if !s.IsFlagOnCommandLine("trust") {
 		return c.Record(ctx, id)
 	}
 	proved, err := provedRecord(ctx, s, id)
@@ -89,7 +89,7 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 // VerifyHistoryHead verifies that history ends with the operation that the log proves to be the newest. It does nothing unless --trust
 // is on the command line.
 func VerifyHistoryHead(ctx context.Context, s *program.Session, history *registry.Replay) error {
-	if !s.OnCommandLine("trust") {
+	if !s.IsFlagOnCommandLine("trust") {
 		return nil
 	}
 	r, err := provedRecord(ctx, s, history.Lineage().ID)

@@ -45,7 +45,7 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	if c.Unsigned != "" {
 		return c.writeUnsigned(ctx, next)
 	}
-	_, result, err := c.Submit(ctx, next)
+	_, result, err := c.DraftAndSubmit(ctx, next)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 func (c *Change) ApplyUpdate(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
-		if err := input.ExpectKind(history, kind); err != nil {
+		if err := input.CheckRecordKind(history, kind); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)
@@ -71,8 +71,8 @@ func (c *Change) ApplyUpdate(ctx context.Context, kind registry.RecordKind,
 	})
 }
 
-// Submit calls next to draft an operation, and then previews, signs and sends it. The caller prints the result.
-func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, client.Result, error) {
+// DraftAndSubmit calls next to draft an operation, and then previews, signs and sends it. The caller prints the result.
+func (c *Change) DraftAndSubmit(ctx context.Context, next DraftFunc) (wallet.Letter, client.Result, error) {
 	id, err := program.ParseID(c.Record)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
@@ -180,6 +180,6 @@ func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 	if err := walletdir.WriteUnsignedChange(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}
-	return s.ReportDone(map[string]string{"file": c.Unsigned},
+	return s.ReportSuccess(map[string]string{"file": c.Unsigned},
 		"nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.txt %s", c.Unsigned)
 }

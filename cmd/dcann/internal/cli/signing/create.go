@@ -18,7 +18,7 @@ import (
 func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session
-	keys, strongest, err := s.Keyring().RotationKeys(rotate)
+	keys, strongest, err := s.Keyring().ResolveRotationKeys(rotate)
 	if err != nil {
 		return client.Result{}, err
 	}
@@ -36,7 +36,7 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
 		for _, d := range disclosures {
-			if err := p.CheckProvider(ctx, at, d.Strand.Provider); err != nil {
+			if err := p.CheckProviderIsRegistered(ctx, at, d.Strand.Provider); err != nil {
 				return wallet.Letter{}, err
 			}
 		}
@@ -74,10 +74,10 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 // YesFlagHelpForNewStrand is the help of --yes for a command that adds a strand.
 const YesFlagHelpForNewStrand = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
-// CheckProvider rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
+// CheckProviderIsRegistered rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
 // With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect to the
 // provider's country.
-func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) error {
+func (p *Prompt) CheckProviderIsRegistered(ctx context.Context, at Context, id registry.ID) error {
 	var problem string
 	r, err := at.Record(ctx, id)
 	switch {

@@ -24,7 +24,7 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 			id = ""
 			key = arg
 		}
-		public, _, err := s.Keyring().PublicKey(key)
+		public, _, err := s.Keyring().ResolvePublicKey(key)
 		if err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 	return nil
 }
 
-const RotationFlagHelp = "rotation keys, strongest first: key files, or Multikeys (z6Mk…) of keys stored elsewhere"
+const RotationKeysFlagHelp = "rotation keys, strongest first: key files, or Multikeys (z6Mk…) of keys stored elsewhere"
 
 const KeyFlagHelp = "rotation key file to sign with"
 

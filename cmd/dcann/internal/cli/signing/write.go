@@ -66,7 +66,7 @@ func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 // rerun.
 func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
 	if s.TrustFile != "" { // reject a bad trust file before anything is sent
-		if _, err := proving.ReadTrust(s.TrustFile); err != nil {
+		if _, err := proving.LoadTrustFile(s.TrustFile); err != nil {
 			return wallet.Letter{}, client.Result{}, err
 		}
 	}
@@ -89,14 +89,14 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	}
 
 	if hasLetter(s.Outbox) { // a saved object is resent without Context.Sign, so wait for the zone here
-		if err := s.AwaitZone(ctx); err != nil {
+		if err := s.AwaitZoneRefresh(ctx); err != nil {
 			return wallet.Letter{}, client.Result{}, err
 		}
 	}
 
 	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
 		at := Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()}
-		at.awaitZone = func() error { return s.AwaitZone(ctx) }
+		at.awaitZone = func() error { return s.AwaitZoneRefresh(ctx) }
 
 		l, err := sub.Sign(ctx, at)
 		l.Command = cli.FormatCommandLine(s.Args)
@@ -130,7 +130,7 @@ func (sub Submission) say(s *program.Session, format string, args []any) {
 			s.Say("WARNING: the registry accepted your change. Separately, %v", err)
 			return
 		case errors.Is(err, registry.Unverifiable):
-			s.RecordProofFailure(err)
+			s.SetProofFailure(err)
 		}
 	}
 	s.Say(format, args...)

@@ -38,8 +38,8 @@ func (s *Flags) AddMetadataFlags(c *cobra.Command) {
 // HasIDProviderOrPath reports whether --id, --provider or --path is set.
 func (s *Flags) HasIDProviderOrPath() bool { return s.id != "" || s.Provider != "" || s.path != "" }
 
-// Disclosure returns a freshly salted disclosure of the strand that the flags describe, or a usage error.
-func (s *Flags) Disclosure() (registry.Disclosure, error) {
+// NewDisclosure returns a freshly salted disclosure of the strand that the flags describe, or a usage error.
+func (s *Flags) NewDisclosure() (registry.Disclosure, error) {
 	if s.id == "" || s.Provider == "" || s.path == "" {
 		return registry.Disclosure{}, errtag.Usagef("a strand needs --id, --provider and --path")
 	}

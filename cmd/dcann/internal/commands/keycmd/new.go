@@ -103,7 +103,7 @@ func createEncrypted(s *program.Session, out, name string, key jws.PrivateKey) (
 		return "", exists // fail before prompting for a passphrase
 	}
 
-	passphrase, err := s.Keyring().NewPassphrase("", false)
+	passphrase, err := s.Keyring().ReadNewPassphrase("", false)
 	if err != nil {
 		return "", err
 	}

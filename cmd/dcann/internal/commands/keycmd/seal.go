@@ -54,7 +54,7 @@ func runSeal(opts *sealOptions) error {
 	if err != nil {
 		return errtag.Usage(err)
 	}
-	passphrase, err := s.Keyring().NewPassphrase(opts.newPassphraseFile, encrypted)
+	passphrase, err := s.Keyring().ReadNewPassphrase(opts.newPassphraseFile, encrypted)
 	if err != nil {
 		return err
 	}

@@ -71,7 +71,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")
 	for _, e := range r.Written {
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, text.EscapeControls(e.Type), text.EscapeControls(program.EventSubject(e)))
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, text.EscapeControls(e.Type), text.EscapeControls(program.FormatEventSubject(e)))
 	}
 	_ = t.Flush()
 	if more := r.Count - uint64(len(r.Written)); more > 0 {

@@ -151,7 +151,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
 	if s.Command.Flags().Changed("manual-founding") && !i.manualFounding && !code.UserAssigned() {
-		return "", provision.ErrAutomaticBootstrap
+		return "", provision.ErrManualBootstrapRequired
 	}
 	return code, nil
 }

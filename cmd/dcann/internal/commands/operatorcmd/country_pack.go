@@ -60,6 +60,6 @@ func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 	if err := archives.Write(); err != nil {
 		return err
 	}
-	return s.ReportDone(map[string]any{"archive": archives.ZoneArchive, "archives": archives.Paths, "root": archives.RootFile},
+	return s.ReportSuccess(map[string]any{"archive": archives.ZoneArchive, "archives": archives.Paths, "root": archives.RootFile},
 		"The files and keys of each server are in %s. Everybody pins %s", strings.Join(archives.Paths, ", "), archives.RootFile)
 }

@@ -53,6 +53,6 @@ contains any registry's backups, or cannot be listed.`,
 		if err != nil && !foundedByEarlierTry {
 			return err
 		}
-		return a.ReportDone(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
+		return a.ReportSuccess(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
 	})
 }

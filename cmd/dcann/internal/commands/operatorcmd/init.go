@@ -156,14 +156,14 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 // writeNewCluster writes the configuration directory for a new registry.
 func (i *clusterInit) writeNewCluster(a *program.Session, f *pflag.FlagSet, plan []provision.Node) error {
 	changePolicy := func(p *registry.Policy) error {
-		more, _, err := a.Keyring().RotationKeys(i.parts.accreditation)
+		more, _, err := a.Keyring().ResolveRotationKeys(i.parts.accreditation)
 		if err != nil {
 			return err
 		}
 		p.Accreditation = append(p.Accreditation, more...)
 		return i.parts.apply(a, p, f)
 	}
-	d, err := provision.NewCluster(provisionEnv(a), provision.ClusterOptions{
+	d, err := provision.NewClusterDir(provisionEnv(a), provision.ClusterOptions{
 		NodeOptions:   i.extra,
 		Dir:           i.dir,
 		Plan:          plan,
@@ -205,7 +205,7 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 
 // showPlan prints what was written, and the commands to run next. The last argument is the file that those commands pass as
 // --config.
-func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, asked string) error {
+func showPlan(a *program.Session, d *provision.ClusterDir, plan []provision.Node, asked string) error {
 	type written struct {
 		Name    string `json:"name"`
 		Config  string `json:"config"`

@@ -75,9 +75,9 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		}
 
 		if replica {
-			return a.ReportDone(question, "%s is a read replica", p.Name)
+			return a.ReportSuccess(question, "%s is a read replica", p.Name)
 		}
-		return a.ReportDone(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint(node.file))
+		return a.ReportSuccess(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint(node.file))
 	}
 	return c
 }
@@ -124,7 +124,7 @@ it counts towards the quorum until you do. The command asks before it removes a 
 		if err := op.remove(ctx, args[0]); err != nil {
 			return err
 		}
-		return a.ReportDone(map[string]string{"removed": args[0]},
+		return a.ReportSuccess(map[string]string{"removed": args[0]},
 			"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint(op.file))
 	})
 }
@@ -193,8 +193,8 @@ gracefully does it automatically.`,
 		if to != "" {
 			o.Leader = to
 		} else if err := op.Call(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil || o.Leader == "" {
-			return a.ReportDone(map[string]string{}, "another node leads")
+			return a.ReportSuccess(map[string]string{}, "another node leads")
 		}
-		return a.ReportDone(map[string]string{"leader": o.Leader}, "%s leads", o.Leader)
+		return a.ReportSuccess(map[string]string{"leader": o.Leader}, "%s leads", o.Leader)
 	})
 }

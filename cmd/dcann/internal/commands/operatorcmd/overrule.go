@@ -47,9 +47,9 @@ leader.`,
 			return err
 		}
 		if q.Witness == wire.OverruleBackups {
-			return a.ReportDone(map[string]string{"overruled": q.Witness}, "this node ignores the later backups that it has found, and continues")
+			return a.ReportSuccess(map[string]string{"overruled": q.Witness}, "this node ignores the later backups that it has found, and continues")
 		}
-		return a.ReportDone(map[string]string{"overruled": q.Witness},
+		return a.ReportSuccess(map[string]string{"overruled": q.Witness},
 			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", text.EscapeControls(q.Witness))
 	})
 }

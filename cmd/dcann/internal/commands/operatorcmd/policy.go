@@ -77,7 +77,7 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 	}
 
 	if f.Changed("service") {
-		keys, _, err := a.Keyring().RotationKeys(o.service)
+		keys, _, err := a.Keyring().ResolveRotationKeys(o.service)
 		if err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 		if err != nil {
 			return err
 		}
-		more, _, err := a.Keyring().RotationKeys(parts.accreditation)
+		more, _, err := a.Keyring().ResolveRotationKeys(parts.accreditation)
 		if err != nil {
 			return err
 		}
@@ -220,7 +220,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 		kept := p // new keys are compared with these; --successor has already dropped the old keys
 		p.Version++
 		if f.Changed("accreditation") {
-			if p.Accreditation, _, err = a.Keyring().RotationKeys(parts.accreditation); err != nil {
+			if p.Accreditation, _, err = a.Keyring().ResolveRotationKeys(parts.accreditation); err != nil {
 				return err
 			}
 		}

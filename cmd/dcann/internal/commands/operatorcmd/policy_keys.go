@@ -26,11 +26,11 @@ func (n *namedKeys) add(f *pflag.FlagSet) {
 // apply withdraws and promotes the named keys in the next policy, unless --accreditation or --service has replaced the whole
 // list. It fails if that policy then drops or promotes any other key, or leaves a named key unchanged.
 func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *registry.Policy) error {
-	withdraw, _, err := a.Keyring().RotationKeys(n.withdraw)
+	withdraw, _, err := a.Keyring().ResolveRotationKeys(n.withdraw)
 	if err != nil {
 		return err
 	}
-	promote, _, err := a.Keyring().RotationKeys(n.promote)
+	promote, _, err := a.Keyring().ResolveRotationKeys(n.promote)
 	if err != nil {
 		return err
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 // provisionEnv returns the environment that lets package provision read a node's settings as "dcann serve" does.
-func provisionEnv(s *program.Session) provision.Env {
-	return provision.Env{
+func provisionEnv(s *program.Session) provision.Dependencies {
+	return provision.Dependencies{
 		Now:             s.Now,
 		Notify:          s.Say,
 		Keys:            s.Keyring(),

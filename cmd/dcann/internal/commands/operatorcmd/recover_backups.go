@@ -36,7 +36,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)
 	}
 
-	files := catalog.WithSeriesPrefix(backups.RegistrySeriesName(survivor.Country, ""))
+	files := catalog.FilterBySeriesPrefix(backups.RegistrySeriesName(survivor.Country, ""))
 	timelines := files.Timelines()
 	if t, found := timelineAhead(timelines, survivor); found {
 		return fmt.Errorf("nothing was changed, because %s has writes that this node lacks: the node ends at Raft index %d of term %d, "+

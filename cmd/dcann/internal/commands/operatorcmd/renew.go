@@ -78,7 +78,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 			return err
 		}
 
-		var done provision.Renewal
+		var done provision.RenewalResult
 		switch {
 		case add:
 			done, err = d.AddAuthority()

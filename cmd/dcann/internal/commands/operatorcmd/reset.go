@@ -77,9 +77,9 @@ func runReset(a *program.Session, config node.Config) error {
 
 	shown := map[string]string{"oldData": oldData}
 	if oldData == "" {
-		return a.ReportDone(shown, "the node is empty already: there are no data in %s", config.Data)
+		return a.ReportSuccess(shown, "the node is empty already: there are no data in %s", config.Data)
 	}
-	return a.ReportDone(shown, "the node is empty now, and its old data are in %s. Start it to rejoin its cluster, or run dcann restore. "+
+	return a.ReportSuccess(shown, "the node is empty now, and its old data are in %s. Start it to rejoin its cluster, or run dcann restore. "+
 		"Once the registry works, delete the old data with dcann cluster reset --config FILE --purge. "+
 		"To undo the reset now, move the content of that directory back into %s", oldData, config.Data)
 }
@@ -89,7 +89,7 @@ func runReset(a *program.Session, config node.Config) error {
 func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
 	op, err := from.client(a, c)
 	if err == nil {
-		err = retry.Run(c.Context(), a.RetryPolicy(retry.IfErrorIs(registry.Unavailable)), func() error {
+		err = retry.Run(c.Context(), a.RetryPolicy(retry.ErrorMatcher(registry.Unavailable)), func() error {
 			o, err := op.overview(c.Context())
 			hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
 			if err == nil && (!hasData || o.Leader == "" || o.Removed) {
@@ -112,8 +112,8 @@ func runPurge(a *program.Session, config node.Config, check func() error) error 
 	}
 
 	if len(deleted) == 0 {
-		return a.ReportDone(map[string][]string{"deleted": {}},
+		return a.ReportSuccess(map[string][]string{"deleted": {}},
 			"there are no old data in %s, so nothing was deleted. --purge never empties a node", config.Data)
 	}
-	return a.ReportDone(map[string][]string{"deleted": deleted}, "deleted the old data in %s", strings.Join(deleted, " and "))
+	return a.ReportSuccess(map[string][]string{"deleted": deleted}, "deleted the old data in %s", strings.Join(deleted, " and "))
 }

@@ -106,7 +106,7 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 // complete validates the flags, and returns the node's settings. With --plan or --rehearse, the configuration file is optional.
 // If there is no file, the settings are zero.
 func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
-	if err := o.Begin(a); err != nil {
+	if err := o.Configure(a); err != nil {
 		return config, err
 	}
 	f := c.Flags()

@@ -112,7 +112,7 @@ func (r *restoredState) inspect(ctx context.Context, data string) (err error) {
 		return err
 	}
 	for more := true; more && ctx.Err() == nil; {
-		if more, err = store.UpdateCounts(); err != nil {
+		if more, err = store.UpdateRecordCounts(); err != nil {
 			return err
 		}
 	}

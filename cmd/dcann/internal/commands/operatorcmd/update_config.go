@@ -97,7 +97,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 		}
 		if changed && onReadOnlyMount(path) {
 			return errtag.Usagef("%s is mounted read-only: where it comes from, run %s",
-				path, updateAtSource(provision.FormatPeerList(voters)))
+				path, updateAtSource(provision.FormatPeersCommaSeparated(voters)))
 		}
 		if changed {
 			texts[path] = text
@@ -112,7 +112,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 	}
 
 	return a.Show(map[string][]string{"voters": provision.FormatPeers(voters), "updated": updated}, func(w io.Writer) {
-		_ = program.PrintLine(w, "voters: %s", provision.FormatPeerList(voters))
+		_ = program.PrintLine(w, "voters: %s", provision.FormatPeersCommaSeparated(voters))
 		for _, path := range paths {
 			if texts[path] != nil {
 				_ = program.PrintLine(w, "%s: updated", path)

@@ -57,9 +57,9 @@ call the cluster version "level".`,
 
 		raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
 		if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion > next }) {
-			return a.ReportDone(raised, "%s; %s", done, limit)
+			return a.ReportSuccess(raised, "%s; %s", done, limit)
 		}
-		if err := a.ReportDone(raised, "%s", done); err != nil {
+		if err := a.ReportSuccess(raised, "%s", done); err != nil {
 			return err
 		}
 		return fmt.Errorf("%s: upgrade and restart those nodes, and run this command again", limit)

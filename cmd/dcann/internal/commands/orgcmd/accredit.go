@@ -209,7 +209,7 @@ func fetchOne(ctx context.Context, c *client.Client, arg string, update *registr
 }
 
 func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, asked *accreditation.Application) error {
-	e := asked.Entry()
+	e := asked.AsQueueEntry()
 	if err := o.examiner.check(ctx, e); err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 		}
 	}
 
-	if err := accreditation.CheckName(e.Name); err != nil {
+	if err := accreditation.CheckNameIsNotDeceptive(e.Name); err != nil {
 		return d, err
 	}
 	switch err := e.Check.Err(); {

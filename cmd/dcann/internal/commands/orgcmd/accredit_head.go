@@ -66,7 +66,7 @@ func headColumn(columns []string, row table.Row) int {
 // values.
 func isFromQueue(columns []string, row table.Row) bool {
 	has := func(cells []string, words ...string) bool {
-		return slices.ContainsFunc(cells, func(cell string) bool { return slices.Contains(words, strings.ToLower(table.CellValue(cell))) })
+		return slices.ContainsFunc(cells, func(cell string) bool { return slices.Contains(words, strings.ToLower(table.UnquoteCell(cell))) })
 	}
 
 	if has(columns, "waits") && has(columns, "domain_check") {

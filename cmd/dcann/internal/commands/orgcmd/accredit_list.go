@@ -73,7 +73,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		return nil
 	}
 
-	a.entry = a.asked.Entry()
+	a.entry = a.asked.AsQueueEntry()
 	a.Name = a.entry.Name
 	switch {
 	case accreditation.IsApplicant(a.entry.Accreditation) && a.entry.Waits == "":

@@ -42,7 +42,7 @@ organisation.`,
 	}
 
 	f := c.Flags()
-	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationFlagHelp)
+	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationKeysFlagHelp)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	opts.add(f)
 	c.RunE = func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) }

@@ -29,7 +29,7 @@ for 72 hours, with dcann passport recover. After that, the deactivation is perma
 verifies its identity and accredits it, with dcann org accredit or dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
 		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s), newSignedByCommand(s))
-	group.AddCommand(cli.AddRerunHelp(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
+	group.AddCommand(cli.AddSafeToRerunHelp(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
 		recordcmd.NewRepairCommand(s, "org"))...)
 	return group
 }

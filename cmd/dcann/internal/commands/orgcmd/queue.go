@@ -56,7 +56,7 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	if err != nil {
 		return err
 	}
-	queue := accreditation.NewLookAlikeIndex(all).PendingEntries(all)
+	queue := accreditation.NewLookAlikeIndex(all).PendingEntriesWithLookAlikes(all)
 
 	checking, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()

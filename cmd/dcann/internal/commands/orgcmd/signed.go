@@ -49,7 +49,7 @@ type signedStatus struct {
 }
 
 func runSignedBy(ctx context.Context, s *program.Session, keyName string) error {
-	key, _, err := s.Keyring().PublicKey(keyName)
+	key, _, err := s.Keyring().ResolvePublicKey(keyName)
 	if err != nil {
 		return err
 	}

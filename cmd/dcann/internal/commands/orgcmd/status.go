@@ -64,7 +64,7 @@ func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
 	}
 	return fmt.Errorf("%s, so nothing is signed until you say whether its owner is the same: "+
 		"accredit it individually with --same-owner, "+
-		"or after a sale with --epoch %d, which permanently ends its grants", asked.MayBeSoldReason(), epoch+1)
+		"or after a sale with --epoch %d, which permanently ends its grants", asked.DescribeIdentityChange(), epoch+1)
 }
 
 func newStatusCommand(s *program.Session) *cobra.Command {
@@ -146,7 +146,7 @@ func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registr
 	if err != nil {
 		return err
 	}
-	s.Say("organisation %s is now %s%s", id, o.status, text.PrefixIfSet(", with ", o.confirmed))
+	s.Say("organisation %s is now %s%s", id, o.status, text.PrefixIfNotEmpty(", with ", o.confirmed))
 	return s.ShowIdentifier(result, "status statement", string(result.Op))
 }
 
@@ -157,7 +157,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err != nil {
 		return wallet.Letter{}, err
 	}
-	if err := input.ExpectKind(history, registry.Organisation); err != nil {
+	if err := input.CheckRecordKind(history, registry.Organisation); err != nil {
 		return wallet.Letter{}, err
 	}
 
@@ -185,7 +185,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	}
 	o.epoch = cmp.Or(o.epoch, epoch, 1)
 	r := history.InForce()
-	if err := accreditation.CheckName(r.Name); err != nil && o.status == string(registry.OrgActive) {
+	if err := accreditation.CheckNameIsNotDeceptive(r.Name); err != nil && o.status == string(registry.OrgActive) {
 		return wallet.Letter{}, err
 	}
 

@@ -136,7 +136,7 @@ func (s *accepting) refOf(it lists.Item) (strandRef, error) {
 		return strandRef{name: s.opts.ID}, nil
 	}
 
-	cell := table.CellValue(it.Cell(s.column))
+	cell := table.UnquoteCell(it.Cell(s.column))
 	switch {
 	case cell == "":
 		return strandRef{}, registry.Errorf(registry.Invalid, "this row names no strand: the cell is empty")

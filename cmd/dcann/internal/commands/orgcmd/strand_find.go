@@ -26,7 +26,7 @@ func (r strandRef) matches(d registry.Disclosure) bool {
 
 // parseStrandRef reads a digest or a disclosure. A mail program may have broken the disclosure into lines.
 func parseStrandRef(text string) (strandRef, error) {
-	text = strings.Join(strings.Fields(table.CellValue(text)), "")
+	text = strings.Join(strings.Fields(table.UnquoteCell(text)), "")
 	if digest, err := registry.ParseDigest(text); err == nil {
 		return strandRef{Disclosure: registry.Disclosure{Digest: digest}}, nil
 	}
@@ -74,7 +74,7 @@ func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (re
 // checkPath returns an error unless the strand has the given path, which the provider assigned. Leading and trailing slashes in
 // the given path are ignored.
 func checkPath(strand registry.Disclosure, given string) error {
-	given = strings.Trim(table.CellValue(given), "/")
+	given = strings.Trim(table.UnquoteCell(given), "/")
 	switch {
 	case given == "":
 		return registry.Errorf(registry.Invalid, "the path to compare with is empty: name the path that you gave this customer")

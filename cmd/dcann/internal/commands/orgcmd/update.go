@@ -59,7 +59,7 @@ A gate does this automatically.`,
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	f := c.Flags()
-	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationFlagHelp)
+	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationKeysFlagHelp)
 	f.StringSliceVar(&opts.replace, "replace", nil,
 		"retire a signing key and add its successor: [OLD-ID=]FILE or [OLD-ID=]MULTIKEY (default: the only key in use)")
 	f.StringSliceVar(&opts.retire, "retire", nil, "IDs of keys to retire; their existing signatures stay valid")
@@ -80,7 +80,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		return err
 	}
 
-	keys, _, err := s.Keyring().RotationKeys(opts.rotation)
+	keys, _, err := s.Keyring().ResolveRotationKeys(opts.rotation)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func readKeys(s *program.Session, args []string) (keys []signkeys.Key, _ error) 
 			id = ""
 			file = arg
 		}
-		key, _, err := s.Keyring().PublicKey(file)
+		key, _, err := s.Keyring().ResolvePublicKey(file)
 		if err != nil {
 			return nil, err
 		}

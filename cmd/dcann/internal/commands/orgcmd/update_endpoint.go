@@ -89,7 +89,7 @@ func probe(ctx context.Context, s *program.Session, endpoint string) error {
 }
 
 func probeWith(ctx context.Context, config *tls.Config, endpoint string) error {
-	transport := outbound.New(config)
+	transport := outbound.NewTransport(config)
 	transport.DisableKeepAlives = true
 
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

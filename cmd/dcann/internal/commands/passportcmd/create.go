@@ -40,12 +40,12 @@ dcann strand add.`,
 		RunE:        func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) },
 	}
 	f := c.Flags()
-	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationFlagHelp)
+	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationKeysFlagHelp)
 	opts.keys.addFlags(f)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	f.StringVar(&opts.country, "country", "", "country to create the passport in (default: the registry's)")
 	opts.strand.AddTo(c)
-	c.Annotations[cli.YesHelpAnnotation] = signing.YesFlagHelpForNewStrand
+	c.Annotations[cli.YesFlagHelpAnnotation] = signing.YesFlagHelpForNewStrand
 	cli.RequireFlags(c, "rotation")
 	return c
 }
@@ -58,7 +58,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	}
 	var disclosures []registry.Disclosure
 	if opts.strand.HasIDProviderOrPath() {
-		d, err := opts.strand.Disclosure()
+		d, err := opts.strand.NewDisclosure()
 		if err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func runList(s *program.Session) error {
 	return cmp.Or(s.Show(list, func(w io.Writer) { writePassports(w, list) }), damage)
 }
 
-func writePassports(w io.Writer, list []*walletdir.Passport) {
+func writePassports(w io.Writer, list []*walletdir.PassportSummary) {
 	rows := [][]string{{"PASSPORT", "STATUS", "CHANGED", "KEYS", "STRANDS", "REGISTRY"}}
 	for _, p := range list {
 		id := string(p.ID)
@@ -55,7 +55,7 @@ func writePassports(w io.Writer, list []*walletdir.Passport) {
 			changed = p.Changed.Millis().Time().UTC().Format(time.DateOnly)
 		}
 
-		row := []string{id, string(p.Status) + text.PrefixIfSet(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
+		row := []string{id, string(p.Status) + text.PrefixIfNotEmpty(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
 			strings.Join(p.Strands, ","), outbound.RedactURLsInText(p.Registry)}
 		for i := range row {
 			row[i] = cmp.Or(row[i], "-")

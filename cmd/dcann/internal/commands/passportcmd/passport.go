@@ -17,9 +17,9 @@ them can change it. For 72 hours, a stronger key can undo a weaker key's changes
 Each change is described before it is signed. In a terminal, the command prompts before it removes
 anything. Without a terminal, such a change needs --yes.`,
 		newListCommand(s), newShowCommand(s), newMoveCommand(s),
-		recordcmd.MakeDIDOptional(recordcmd.NewHistoryCommand(s, "passport")),
-		recordcmd.MakeDIDOptional(recordcmd.NewCheckCommand(s, "passport")))
-	c.AddCommand(cli.AddRerunHelp(newCreateCommand(s), newUpdateCommand(s), newRotateCommand(s), newRecoverCommand(s),
+		recordcmd.MakeDIDArgumentOptional(recordcmd.NewHistoryCommand(s, "passport")),
+		recordcmd.MakeDIDArgumentOptional(recordcmd.NewCheckCommand(s, "passport")))
+	c.AddCommand(cli.AddSafeToRerunHelp(newCreateCommand(s), newUpdateCommand(s), newRotateCommand(s), newRecoverCommand(s),
 		newDeactivateCommand(s), newEraseCommand(s), recordcmd.NewRepairCommand(s, "passport"))...)
 	return c
 }

@@ -28,14 +28,14 @@ type showOptions struct {
 
 // bind adds --key, the optional DID argument and the run function to c.
 func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
-	c.Flags().StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelpForReads)
+	c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyCommandKeyFlagHelp)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if opts.record, err = recordcmd.DIDArgument(opts.session, args); err != nil {
 			return err
 		}
 		return run(c.Context(), opts)
 	}
-	return recordcmd.MakeDIDOptional(c)
+	return recordcmd.MakeDIDArgumentOptional(c)
 }
 
 // fetch returns the public record and the client that fetched it. The caller must close the client.

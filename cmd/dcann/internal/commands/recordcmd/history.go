@@ -51,7 +51,7 @@ identifier. With --trust on the command line, the log must also prove that no op
 		},
 	}
 	if of == "passport" {
-		c.Flags().StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelpForReads)
+		c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyCommandKeyFlagHelp)
 	}
 	return c
 }

@@ -25,7 +25,7 @@ type KeyChoice struct {
 
 // AddFlags adds --rotation, --remove and --keep-keys.
 func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
-	f.StringSliceVar(&c.Rotation, "rotation", nil, "new "+signing.RotationFlagHelp)
+	f.StringSliceVar(&c.Rotation, "rotation", nil, "new "+signing.RotationKeysFlagHelp)
 	f.StringSliceVar(&c.Remove, "remove", nil, "IDs of listed keys to remove")
 	f.BoolVar(&c.Keep, "keep-keys", false, "keep all keys that --rotation and --remove do not drop, because nobody else has them")
 }
@@ -34,7 +34,7 @@ func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 
 
 // EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
 func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
-	rotation, _, err := s.Keyring().RotationKeys(c.Rotation)
+	rotation, _, err := s.Keyring().ResolveRotationKeys(c.Rotation)
 	if err != nil {
 		return err
 	}

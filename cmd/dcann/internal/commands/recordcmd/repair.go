@@ -85,7 +85,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 		if err := checkRepaired(s, id, t); err != nil {
 			return err
 		}
-		return s.ReportDone(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
+		return s.ReportSuccess(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
 	}
 	sayLoss(ctx, s, c, t)
 
@@ -113,7 +113,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 			s.Say("WARNING: strand %s has no endpoint until its provider accepts it. At a gate, repeat its dcann vault add", strand.Strand.ID)
 		}
 	}
-	return s.ReportDone(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
+	return s.ReportSuccess(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
 // checkRepaired returns an error if nothing is left to sign, but the losses from the restore are not fully repaired. That can

@@ -97,7 +97,7 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 	}{plain.text, true, described.ServerInfo}
 	return s.Show(result, func(w io.Writer) {
 		if result.Role != "" && s.StderrIsTerminal() {
-			s.Say("%s, version %s%s", result.Role, result.Version, text.PrefixIfSet(", lag ", formatLag(result.LagSeconds)))
+			s.Say("%s, version %s%s", result.Role, result.Version, text.PrefixIfNotEmpty(", lag ", formatLag(result.LagSeconds)))
 		}
 		for line := range strings.SplitSeq(plain.text, "\n") {
 			_ = program.PrintLine(w, "%s", line)

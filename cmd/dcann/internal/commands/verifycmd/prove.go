@@ -59,7 +59,7 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 		}
 	}
 
-	verifies := s.OnCommandLine("trust") // DCANN_TRUST is ignored: see proving.VerifyRegistryCheckpoint
+	verifies := s.IsFlagOnCommandLine("trust") // DCANN_TRUST is ignored: see proving.VerifyRegistryCheckpoint
 	if verifies {
 		if err := useTrustedURLs(s, id.Country()); err != nil {
 			return err
@@ -90,7 +90,7 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 
 // useTrustedURLs points the command to the nodes that the trust file lists for a country, unless the user has named a registry.
 func useTrustedURLs(s *program.Session, country registry.Country) error {
-	trust, err := proving.ReadTrust(s.TrustFile)
+	trust, err := proving.LoadTrustFile(s.TrustFile)
 	if err != nil || s.Command.Flags().Changed("registry") {
 		return err
 	}

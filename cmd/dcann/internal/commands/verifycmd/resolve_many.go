@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func resolveMany(ctx context.Context, s *program.Session, args []string, flags lists.Flags, resolve lists.Resolver, verified bool) error {
+func resolveMany(ctx context.Context, s *program.Session, args []string, flags lists.Flags, resolve lists.ResolveFunc, verified bool) error {
 	l, err := lists.Open(s, args, flags)
 	if err != nil {
 		return err
@@ -46,8 +46,8 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	return err
 }
 
-// unverifiedResolver returns a lists.Resolver that queries a node in batches, and verifies nothing.
-func unverifiedResolver(c *client.Client) lists.Resolver {
+// unverifiedResolver returns a lists.ResolveFunc that queries a node in batches, and verifies nothing.
+func unverifiedResolver(c *client.Client) lists.ResolveFunc {
 	return func(ctx context.Context, items []lists.Item, report func(lists.ItemResult) error) error {
 		return c.Resolve(ctx, idsOf(items), func(l wire.ResolveLine) error {
 			return report(lists.ItemResult{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, Shown: l.Record})
@@ -77,12 +77,12 @@ func recordLines(found lists.ItemResult) []string {
 		if p.Quorum != "none" {
 			first += " with quorum " + p.Quorum
 		}
-		first += text.PrefixIfSet(", restarted after ", p.Restarted)
+		first += text.PrefixIfNotEmpty(", restarted after ", p.Restarted)
 		if p.ZoneStale {
 			first += ", zoneStale"
 		}
 	} else {
-		first += text.PrefixIfSet(", ", strings.Join(render.StalenessWarnings(r.Proof), "; "))
+		first += text.PrefixIfNotEmpty(", ", strings.Join(render.StalenessWarnings(r.Proof), "; "))
 	}
 
 	lines := []string{first}

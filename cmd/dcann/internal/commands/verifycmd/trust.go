@@ -79,7 +79,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
 	var old []byte
 	if s.Command.Flags().Changed("from") { // even if empty, such as from an unset shell variable
-		file, err := proving.ReadTrust(opts.from)
+		file, err := proving.LoadTrustFile(opts.from)
 		if err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func describeLog(ctx context.Context, opts *trustOptions) (log logDescription, _
 }
 
 func verifierKey(s *program.Session, arg, origin string) (string, error) {
-	text, _, err := s.Keyring().PublicKey(arg)
+	text, _, err := s.Keyring().ResolvePublicKey(arg)
 	if err != nil {
 		return "", err
 	}

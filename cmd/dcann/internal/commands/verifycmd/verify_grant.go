@@ -122,9 +122,9 @@ func describePermission(p grant.Permission) string {
 	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
 
 	said := strings.Join(actions, ", ") + ": " + classes
-	said += text.PrefixIfSet(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
-	said += text.PrefixIfSet("; only records of ", strings.Join(p.Shapes, ", "))
-	said += text.PrefixIfSet(", since ", p.Since)
+	said += text.PrefixIfNotEmpty(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
+	said += text.PrefixIfNotEmpty("; only records of ", strings.Join(p.Shapes, ", "))
+	said += text.PrefixIfNotEmpty(", since ", p.Since)
 	if !p.Frequency.IsZero() {
 		said += "; at most " + p.Frequency.String()
 	}

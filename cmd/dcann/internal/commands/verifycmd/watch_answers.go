@@ -65,7 +65,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	env := watch.Env{Now: s.Now, Logf: s.Say, RoundInterval: opts.every, TableMode: opts.table, Reread: opts.readList, NextRound: func() {},
 		Report: func(e watch.Event) error { return printChanges(s, e) }}
 	if opts.table {
-		if s.OnCommandLine("output") && s.Output != "json" {
+		if s.IsFlagOnCommandLine("output") && s.Output != "json" {
 			return errtag.Usagef("--table prints JSON lines: leave out -o %s", s.Output)
 		}
 		env.Report = func(e watch.Event) error { return printEvent(s, e) }
@@ -124,9 +124,9 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	return w.LastRoundError()
 }
 
-func (opts *watchOptions) watchState() watch.StateConfig {
+func (opts *watchOptions) watchState() watch.StateFileConfig {
 	s := opts.session
-	return watch.StateConfig{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: opts.namedLists(),
+	return watch.StateFileConfig{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: opts.namedLists(),
 		Unverified: opts.unverified, Registry: s.Registry}
 }
 
@@ -136,7 +136,7 @@ func (opts *watchOptions) namedLists() []string {
 }
 
 // answersOf implements watch.Env.Resolve. The Source of each answer is a lists.ItemResult.
-func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver) (answers []watch.LookupResult, _ error) {
+func answersOf(ctx context.Context, watched []watch.Item, resolve lists.ResolveFunc) (answers []watch.LookupResult, _ error) {
 	items := make([]lists.Item, len(watched))
 	for i, it := range watched {
 		items[i] = lists.Item{Text: string(it.ID), ID: it.ID}

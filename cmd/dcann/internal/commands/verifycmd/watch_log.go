@@ -87,5 +87,5 @@ func (o *logOutput) event(e wire.Event) error {
 		_, err = s.Stdout.Write(append(line, '\n'))
 		return err
 	}
-	return program.PrintLine(s.Stdout, "%s  %s  %-10s  %s", e.Cursor, e.Time, e.Type, program.EventSubject(e))
+	return program.PrintLine(s.Stdout, "%s  %s  %-10s  %s", e.Cursor, e.Time, e.Type, program.FormatEventSubject(e))
 }

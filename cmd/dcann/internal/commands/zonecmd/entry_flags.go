@@ -30,7 +30,7 @@ func (k *keyFlags) add(f *pflag.FlagSet) {
 func (k *keyFlags) apply(s *program.Session, entry *board.CountryChangeRequest) error {
 	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
 	for _, arg := range k.accreditation {
-		key, _, err := s.Keyring().PublicKey(arg)
+		key, _, err := s.Keyring().ResolvePublicKey(arg)
 		if err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func dropKey(s *program.Session, entry *board.CountryChangeRequest, arg, origin 
 // readKey reads a public key. It also returns the key in verifier format for the log with the given origin, or "" if the key
 // cannot sign a log.
 func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey string, _ error) {
-	key, _, err := s.Keyring().PublicKey(arg)
+	key, _, err := s.Keyring().ResolvePublicKey(arg)
 	if err != nil {
 		return "", "", err
 	}

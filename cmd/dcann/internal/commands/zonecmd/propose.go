@@ -140,14 +140,14 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 }
 
 func (c *changes) propose(base *federation.Zone) error {
-	p := board.Propose(base, c.Now())
+	p := board.NewProposal(base, c.Now())
 	p.Countries.Test = p.Countries.Test || c.test
 	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p, base)); err != nil {
 		return errtag.Usage(err)
 	}
 
 	if base == nil && !c.flags.Changed("need-auditors") {
-		p.Countries.Quorum.Auditors = board.AuditorMajority(len(p.Countries.Auditors))
+		p.Countries.Quorum.Auditors = board.RecommendedAuditorQuorum(len(p.Countries.Auditors))
 	}
 
 	if err := p.Check(base, c.Now()); err != nil {
@@ -185,7 +185,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 	}
 	for _, member := range c.members {
 		name, key, _ := strings.Cut(member, "=")
-		if p.Board.Members[name], _, err = c.Keyring().PublicKey(key); err != nil {
+		if p.Board.Members[name], _, err = c.Keyring().ResolvePublicKey(key); err != nil {
 			return fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
 		}
 	}
@@ -194,7 +194,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 		p.Board.Threshold = c.threshold
 	}
 	if c.online != "" {
-		p.Board.Online, _, err = c.Keyring().PublicKey(c.online)
+		p.Board.Online, _, err = c.Keyring().ResolvePublicKey(c.online)
 	}
 	return err
 }
@@ -248,14 +248,14 @@ func (c *changes) merge(path string, entry board.CountryChangeRequest, base *fed
 		return entry.Country, nil
 	}
 	if c.overwrite {
-		return entry.Overwrite(base.Find(entry.Code)), nil
+		return entry.OverwritePublished(base.Find(entry.Code)), nil
 	}
 
 	versions, err := board.ReadPublishedVersions(c.dir, base)
 	if err != nil {
 		return federation.Country{}, err
 	}
-	merged, notes, err := entry.Merge(versions)
+	merged, notes, err := entry.MergeIntoPublished(versions)
 	if err != nil {
 		return merged, fmt.Errorf("the entry %s is refused, because %w. To repair a wrong decision, --overwrite replaces "+
 			"the published entry with this one", path, err)

@@ -197,7 +197,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
 			return program.ClassifyConfigError(err)
 		}
-		return s.ReportDone(map[string]int64{"version": p.Version},
+		return s.ReportSuccess(map[string]int64{"version": p.Version},
 			"version %d of the zone is in %s; it stays valid for 24 hours, and for as long as dcann zone keep runs", p.Version, dir)
 	}
 	cli.RequireFlags(c, "dir", "key")

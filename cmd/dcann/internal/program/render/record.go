@@ -122,13 +122,13 @@ func WriteRecord(w io.Writer, r wire.Record) {
 
 	s := DecodeFieldsForDisplay(r)
 	if o := r.Organisation; o != nil {
-		line("status", "%s, epoch %d%s", FormatStatus(r), o.Epoch, text.PrefixIfSet(", ", o.Reason))
+		line("status", "%s, epoch %d%s", FormatStatus(r), o.Epoch, text.PrefixIfNotEmpty(", ", o.Reason))
 		if decline.HasReapplied(o.Status, o.Reason, r.Seq) {
 			line("", "the record has changed since, so the application waits for a new decision")
 		} else if decline.IsDecline(o.Status, o.Reason) {
 			line("", "to apply again, correct the record with dcann org update")
 		}
-		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, text.PrefixIfSet(", ", s.Domain), text.PrefixIfSet(", LEI ", s.LEI))
+		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, text.PrefixIfNotEmpty(", ", s.Domain), text.PrefixIfNotEmpty(", LEI ", s.LEI))
 		line("roles", "%s", strings.Join(s.Roles, ", "))
 	}
 	for _, e := range s.Endpoints {

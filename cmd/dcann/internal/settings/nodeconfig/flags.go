@@ -30,7 +30,7 @@ type Settings struct {
 }
 
 func (s *Settings) AddFlags(f *pflag.FlagSet) {
-	s.Flags.Add(f)
+	s.Flags.AddTo(f)
 	settings.AddPassphraseFlag(f)
 	s.Backups.AddFlags(f)
 	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
@@ -53,7 +53,7 @@ func (s *Settings) AddFlags(f *pflag.FlagSet) {
 
 // zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor "never".
 func zeroMeansDefault(field settingtag.Field) bool {
-	isComputed := field.HelpDescribesDefault() && field.Tag.Get("never") == ""
+	isComputed := field.HasDefaultInHelpText() && field.Tag.Get("never") == ""
 	return field.IsNumber() && (field.Tag.Get("default") != "" || isComputed)
 }
 
