@@ -23,7 +23,8 @@ import (
 // registry publishes a checkpoint each minute.
 const maxPublishLag = 90 * time.Second
 
-// checks returns all of the node's public checks. Anyone can read their messages, so wrap hosts and paths in errtext.AddPrivateDetails.
+// checks returns all of the node's public checks. Anyone can read their messages, so wrap hosts and paths in
+// errtext.AddPrivateDetails.
 func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }

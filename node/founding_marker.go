@@ -67,8 +67,8 @@ func (c Config) RegistryCountry() registry.Country {
 	return c.Country
 }
 
-// RequiresManualBootstrap reports whether an empty node bootstraps a registry only at the operator's request. This is always true in a
-// real country, because a rebuilt server may have no trace of an earlier registry.
+// RequiresManualBootstrap reports whether an empty node bootstraps a registry only at the operator's request. This is always true
+// in a real country, because a rebuilt server may have no trace of an earlier registry.
 func (c Config) RequiresManualBootstrap() bool {
 	country := c.RegistryCountry()
 	return c.ManualFounding || country != "" && !country.UserAssigned()

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the metrics of a node, except those about requests (internal/lookup/metrics.go). docs/reference/metrics.md has a table
-// of all metrics.
+// This file has the metrics of a node, except those about requests (internal/lookup/metrics.go). docs/reference/metrics.md has a
+// table of all metrics.
 
 // registerMetrics adds the metrics of the node and of the process to those of package lookup.
 func (n *Node) registerMetrics(s *session) {

@@ -96,17 +96,17 @@ type Bounds struct {
 }
 
 // AccreditedUses returns the uses that appear in both of two versions of an organisation's record. The argument inForce is the
-// current version, and the argument named is the version that the last "active" status statement approved. Either may be nil.
+// current version, and the argument approved is the version that the last "active" status statement approved. Either may be nil.
 // Uses are compared with [Purpose.Equal]. The result shares memory with inForce.
 //
 // AccreditedUses ignores the organisation's status, although an accredited use is valid only while the status is OrgActive.
-func AccreditedUses(inForce, named *Record) []Purpose {
-	if inForce == nil || named == nil {
+func AccreditedUses(inForce, approved *Record) []Purpose {
+	if inForce == nil || approved == nil {
 		return nil
 	}
 	var both []Purpose
 	for _, u := range inForce.Uses {
-		if slices.ContainsFunc(named.Uses, u.Equal) {
+		if slices.ContainsFunc(approved.Uses, u.Equal) {
 			both = append(both, u)
 		}
 	}

@@ -87,7 +87,7 @@ func TestChangeFeedPaginationAfterRestart(t *testing.T) {
 
 // A response that tells the caller to recheck all its results still lists the known changes. Without that list, if a key was
 // removed at the same moment, the caller would notice only after the whole recheck.
-func TestChangeFeedIncludesChangesWhenRequestingRecheck(t *testing.T) {
+func TestRecheckResponseStillListsKnownChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}

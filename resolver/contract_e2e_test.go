@@ -8,4 +8,4 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestContractWithManySeeds(t *testing.T) { checkContract(t, testkit.FaultSeed(), 500) }
+func TestResolverGuaranteesHoldForManySeeds(t *testing.T) { checkContract(t, testkit.FaultSeed(), 500) }

@@ -75,7 +75,7 @@ type search struct {
 	ttl           time.Duration
 	query         Query
 
-	mu      sync.Mutex // also serialises the calls of Query.Miss, the caller's own rate limit
+	mu      sync.Mutex // guards the fields below, and is held during each call of Query.Miss
 	best    *answer    // the answer with the longest history so far
 	failure error      // the error from a country that may have the passport
 }

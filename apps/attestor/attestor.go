@@ -114,11 +114,11 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mux.ServeHTTP(w, r)
 }
 
-// CheckReady returns the error of the last Refresh, or nil.
+// CheckReady returns the error of the last RefreshRecordAndMetadata, or nil.
 func (a *Attestor) CheckReady() error { return a.state.Load().notReady }
 
-// Refresh verifies the attestor's own record, and fetches the identity provider's metadata if it is not yet known.
-func (a *Attestor) Refresh(ctx context.Context) {
+// RefreshRecordAndMetadata verifies the attestor's own record, and fetches the identity provider's metadata if it is not yet known.
+func (a *Attestor) RefreshRecordAndMetadata(ctx context.Context) {
 	next := *a.state.Load()
 	self := resolver.Party(a.Resolver.Find(ctx, string(a.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	switch {
@@ -142,7 +142,7 @@ func (a *Attestor) Refresh(ctx context.Context) {
 // Run periodically calls Refresh and deletes expired codes and account links, until ctx is done.
 func (a *Attestor) Run(ctx context.Context) {
 	for swept := (time.Time{}); ; {
-		a.Refresh(ctx)
+		a.RefreshRecordAndMetadata(ctx)
 		a.codes.sweep(a.Now())
 		if time.Since(swept) > time.Hour {
 			swept = time.Now()

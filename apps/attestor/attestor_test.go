@@ -75,7 +75,7 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 
 	// A suspended attestor starts no login.
 	s.telecom.Accredit(registry.OrgSuspended, 1)
-	s.server.Refresh(t.Context())
+	s.server.RefreshRecordAndMetadata(t.Context())
 	if back := s.finalRedirect(l.URL); back != "" || s.server.CheckReady() == nil {
 		t.Errorf("suspended attestor: got the redirect %q and CheckReady() = %v, want no redirect and an error", back, s.server.CheckReady())
 	}

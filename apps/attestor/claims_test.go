@@ -100,7 +100,7 @@ func TestAttestorIsUnreadyIfIdentityProviderIsIncompatible(t *testing.T) {
 		c := s.server.Config
 		change(&c.Provider)
 		a := rogue.Must(attestor.New(c))
-		a.Refresh(t.Context())
+		a.RefreshRecordAndMetadata(t.Context())
 		if !strings.Contains(fmt.Sprint(a.CheckReady()), want) {
 			t.Errorf("CheckReady() = %v, want an error with %q", a.CheckReady(), want)
 		}

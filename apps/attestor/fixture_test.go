@@ -198,7 +198,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 // advanceClock moves the clock forward, refreshes the attestor, and repeats the client's discovery.
 func (s *fixture) advanceClock(d time.Duration) {
 	s.AdvanceClock(d)
-	s.server.Refresh(s.t.Context())
+	s.server.RefreshRecordAndMetadata(s.t.Context())
 	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
 }
 

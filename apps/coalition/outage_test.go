@@ -204,7 +204,7 @@ func TestTableIsWithheldWhenMemberLimitIsExceeded(t *testing.T) {
 }
 
 // MaxMembers applies per vault. If one vault exceeds it, only a partial table, which omits that vault, can be published.
-func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
+func TestVaultWithTooManyMembersIsLeftOutOfTable(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1

@@ -90,8 +90,8 @@ func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 	return g.folders.UnassignByPath(ctx, path)
 }
 
-// SetCustomerBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can read under
-// the customer's grants. The customer can still read and delete data, and revoke grants.
+// SetCustomerBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can
+// read under the customer's grants. The customer can still read and delete data, and revoke grants.
 func (g *Gate) SetCustomerBlocked(ctx context.Context, passport registry.ID, blocked bool) error {
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
@@ -128,8 +128,9 @@ func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
 func (g *Gate) DamagedFileCount() int64 { return g.damages.Count() }
 
-// FindOrphanedData returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
-// passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
+// FindOrphanedData returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those
+// of all passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list
+// folders.
 func (g *Gate) FindOrphanedData(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.FindByPassport(ctx, passport)
 }
@@ -139,8 +140,8 @@ func HasFolders(ctx context.Context, r storage.Rows) (found bool, _ error) {
 	return rows.NewStore(r).HasRows(ctx, rows.PrefixStrandFolder)
 }
 
-// RunMaintenance runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate also runs
-// it in the background. A failed job is retried ten minutes later.
+// RunMaintenance runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate
+// also runs it in the background. A failed job is retried ten minutes later.
 func (g *Gate) RunMaintenance(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
 
 // MaintenanceBacklog returns the progress of background work, across all gates that share the store.

@@ -42,8 +42,8 @@ type Customers struct {
 	readOnly    rows.ReadOnlyMode
 }
 
-// IssueInvitations issues invitations, and returns a result for each request. An invitation may name existing folders at the upstream.
-// The holder who redeems it is assigned those folders, as with Gate.AddFolder.
+// IssueInvitations issues invitations, and returns a result for each request. An invitation may name existing folders at the
+// upstream. The holder who redeems it is assigned those folders, as with Gate.AddFolder.
 func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
 	if err := cs.readOnly.Check(); err != nil {
 		return nil, err
@@ -51,8 +51,8 @@ func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch
 	return cs.folders.IssueInvitations(ctx, batch)
 }
 
-// InvitationRedeemer returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the invitation has
-// not been redeemed.
+// InvitationRedeemer returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the
+// invitation has not been redeemed.
 func (cs *Customers) InvitationRedeemer(ctx context.Context, id string) (registry.ID, error) {
 	return cs.invitations.Redeemer(ctx, id)
 }

@@ -52,9 +52,9 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	return done.Known, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsVaultQuickToSearch is true, it does not search for
-// the customer's orphans, invitations and other leftover data. A background scan does that later, for all pending erasures
-// together.
+// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsVaultQuickToSearch is true, it does not
+// search for the customer's orphans, invitations and other leftover data. A background scan does that later, for all pending
+// erasures together.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
 	small, _ := cs.IsVaultQuickToSearch(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)

@@ -24,6 +24,6 @@
 // Each change to a passport's rows holds that passport's lock. A change that writes a receipt or a count then takes one company's
 // lock, and an erase takes the meter's lock. These locks are never taken in the opposite order.
 //
-// A change that removes access, or undoes such a change, must call journal.QueueEntryWithNextCounter, and package replay must be able to repeat
-// it.
+// A change that removes access, or undoes such a change, must call journal.QueueEntryWithNextCounter, and package replay must be
+// able to repeat it.
 package gate

@@ -212,6 +212,6 @@ func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { retu
 // KeyWarnings returns a warning if the gate cannot yet switch to the key from Config.ReloadKey.
 func (g *Gate) KeyWarnings() []string { return g.provider.KeyWarnings() }
 
-// RotationKeysChangedRecently reports whether the provider's rotation keys have changed in the last 72 hours, which may indicate a stolen
-// key.
+// RotationKeysChangedRecently reports whether the provider's rotation keys have changed in the last 72 hours, which may indicate
+// a stolen key.
 func (g *Gate) RotationKeysChangedRecently() bool { return g.provider.RotationKeysChangedRecently() }

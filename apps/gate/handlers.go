@@ -25,9 +25,9 @@ import (
 
 // handlers serve the HTTP routes under dcann/. Each parses and authenticates its request, calls one component, and replies.
 //
-// tokens.Service.Authenticate authenticates a request against the client's registry record. Its third argument sets how fresh the proof
-// of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is down.
-// tokens.RecentProof needs a recent proof, and tokens.NewProof always queries the registry.
+// tokens.Service.Authenticate authenticates a request against the client's registry record. Its third argument sets how fresh the
+// proof of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is
+// down. tokens.RecentProof needs a recent proof, and tokens.NewProof always queries the registry.
 type handlers struct {
 	provider *lookups.Provider
 	issuers  *lookups.IssuerSelector

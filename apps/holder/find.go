@@ -43,8 +43,8 @@ func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error
 	return gr.historyAt(ctx, gr.record.providers(), words)
 }
 
-// HistoryFromAllVaults is like History, but also returns an error if the vault of a former strand does not respond. Callers that total
-// the holder's earnings need that error, because money earned through grants at such a vault is still owed.
+// HistoryFromAllVaults is like History, but also returns an error if the vault of a former strand does not respond. Callers that
+// total the holder's earnings need that error, because money earned through grants at such a vault is still owed.
 func (gr *Grants) HistoryFromAllVaults(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), words)
 }

@@ -270,8 +270,8 @@ func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick fu
 	})
 }
 
-// QueueUnfinishedRevocations records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it next lists
-// the vault's grants. QueueUnfinishedRevocations returns the affected grants that this wallet knows of.
+// QueueUnfinishedRevocations records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it
+// next lists the vault's grants. QueueUnfinishedRevocations returns the affected grants that this wallet knows of.
 func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
 	strands := rv.record.strands()
 	at := slices.IndexFunc(strands, pick)

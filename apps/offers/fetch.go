@@ -13,16 +13,16 @@ import (
 // FetchTimeout limits the time to fetch one company's offers, including the response body.
 const FetchTimeout = 10 * time.Second
 
-// FetchOffersFile downloads the offers file from a company's accredited domain. Pass the result to grant.CheckOffers. The company chooses
-// the address, so transport must guard against SSRF (see package fetch). Fetch returns the same errors as DownloadFile.
+// FetchOffersFile downloads the offers file from a company's accredited domain. Pass the result to grant.CheckOffers. The company
+// chooses the address, so transport must guard against SSRF (see package fetch). Fetch returns the same errors as DownloadFile.
 func FetchOffersFile(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
 	return DownloadFile(ctx, transport, grant.OffersURL(domain), grant.MaxOfferFile)
 }
 
-// DownloadFile downloads a file of at most maxBytes bytes, without following redirects. The error's kind is NotFound, TooLarge, Invalid
-// for a redirect, or Unavailable.
+// DownloadFile downloads a file of at most maxBytes bytes, without following redirects. The error's kind is NotFound, TooLarge,
+// Invalid for a redirect, or Unavailable.
 func DownloadFile(ctx context.Context, transport http.RoundTripper, url string, maxBytes int) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -26,8 +26,8 @@ const (
 	maxBytes = 64 << 10
 )
 
-// UnstructuredFile holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it is a JSON
-// object of amounts in euros, such as {"shoes":38}.
+// UnstructuredFile holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it
+// is a JSON object of amounts in euros, such as {"shoes":38}.
 type UnstructuredFile struct {
 	Name string
 	Text []byte

@@ -37,8 +37,8 @@ func WrapIfDiskFull(err error) error {
 	return err
 }
 
-// NewUnsupportedFormatError returns the error for a store that a newer release has written. The arguments are the store's format version
-// and the version that this release supports.
+// NewUnsupportedFormatError returns the error for a store that a newer release has written. The arguments are the store's format
+// version and the version that this release supports.
 func NewUnsupportedFormatError(found, known int) error {
 	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
 }

@@ -20,9 +20,9 @@
 // New leaves are written first, then the file "audited", and then the state. So after a crash the state can only be behind, and
 // the missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
 //
-// Start reading at Auditor.AuditCheckpoint. mirror.go validates new leaves, and download.go fetches them. load.go opens or rebuilds the
-// state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored leaves, and
-// recheck.go the older ones.
+// Start reading at Auditor.AuditCheckpoint. mirror.go validates new leaves, and download.go fetches them. load.go opens or
+// rebuilds the state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored
+// leaves, and recheck.go the older ones.
 package auditor
 
 import (
@@ -156,9 +156,9 @@ func (a *Auditor) Close() (err error) {
 // Progress returns the progress of the latest audit. It is zero before the first.
 func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
 
-// AuditPublishedCheckpoints fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It returns the first
-// MisbehaviourError that is Final, or else the result for the newest checkpoint. Before contacting any node, it confirms or
-// dismisses any stored suspicion of a rule violation.
+// AuditPublishedCheckpoints fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It
+// returns the first MisbehaviourError that is Final, or else the result for the newest checkpoint. Before contacting any node, it
+// confirms or dismisses any stored suspicion of a rule violation.
 func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 	if !a.status.settled.Load() {
 		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
@@ -205,8 +205,9 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 	return c, nil
 }
 
-// AuditCheckpoint returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew of
-// this machine's clock. If ctx ends, the progress so far is kept, and any replay of the local state continues in the background.
+// AuditCheckpoint returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within
+// proof.MaxSkew of this machine's clock. If ctx ends, the progress so far is kept, and any replay of the local state continues in
+// the background.
 //
 // The error may be a *MisbehaviourError, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong
 // signature or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are

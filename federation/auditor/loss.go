@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// LostEntries describes the entries that a registry lost in a restore: those in its former log that are missing from the new one. A loss
-// is not evidence of misbehaviour. The registry may also have lost later entries, which the auditor never saw.
+// LostEntries describes the entries that a registry lost in a restore: those in its former log that are missing from the new one.
+// A loss is not evidence of misbehaviour. The registry may also have lost later entries, which the auditor never saw.
 type LostEntries struct {
 	Former string    // origin of the former log; empty if the auditor has no copy, so the loss is unknown
 	Until  wire.Time // time of the former log's last audited leaf

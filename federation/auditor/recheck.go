@@ -23,8 +23,8 @@ const (
 
 var errOtherLeaves = errors.New("they differ from the audited ones")
 
-// RecheckStoredLeaves verifies the next few tiles of the most recently audited log's leaves file, and replaces damaged leaves with the
-// registry's copy. Call it about once a second, after a successful audit. A pass over the file resumes after a restart.
+// RecheckStoredLeaves verifies the next few tiles of the most recently audited log's leaves file, and replaces damaged leaves
+// with the registry's copy. Call it about once a second, after a successful audit. A pass over the file resumes after a restart.
 func (a *Auditor) RecheckStoredLeaves(ctx context.Context) error {
 	return a.exclusively(ctx, func(long context.Context) error {
 		m := a.mirrors[a.Progress().Origin]

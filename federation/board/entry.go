@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file merges a CountryChangeRequest, an operator's proposed entry, into the country's published entry in the zone. The operator's
-// commands cannot read the zone, so the proposed entry is incomplete. It may also be outdated, if the board has published other
-// changes since it was created.
+// This file merges a CountryChangeRequest, an operator's proposed entry, into the country's published entry in the zone. The
+// operator's commands cannot read the zone, so the proposed entry is incomplete. It may also be outdated, if the board has
+// published other changes since it was created.
 
 // CountryChangeRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps
 // its published value. The request's keys are added to the published keys. A published key is retired only if DropKeys lists it,
@@ -38,9 +38,9 @@ type CountryChangeRequest struct {
 	UnverifiedKeys []jws.Multikey `json:"unverifiedKeys,omitempty"`
 }
 
-// MergeIntoPublished applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
-// The versions come from ReadPublishedVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or undo
-// a later decision of the board.
+// MergeIntoPublished applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for
+// the board. The versions come from ReadPublishedVersions. Merge fails with the kind Invalid if the entry would revive a retired
+// key or log, or undo a later decision of the board.
 func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
@@ -71,8 +71,9 @@ func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (m
 	return merged, e.notes(merged, kept), nil
 }
 
-// OverwritePublished replaces the published country, which may be nil, with the entry, and returns the result. Unlike in MergeIntoPublished, omitted
-// fields do not keep their published values, except for the required ones: Operator, Contact and Accreditation.
+// OverwritePublished replaces the published country, which may be nil, with the entry, and returns the result. Unlike in
+// MergeIntoPublished, omitted fields do not keep their published values, except for the required ones: Operator, Contact and
+// Accreditation.
 func (e CountryChangeRequest) OverwritePublished(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {

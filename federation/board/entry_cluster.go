@@ -41,8 +41,8 @@ type NodeConfig struct {
 // ReadNodeFunc reads the configuration file of a node.
 type ReadNodeFunc func(path string) (NodeConfig, error)
 
-// CountryChangeRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses of its
-// endpoints.
+// CountryChangeRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses
+// of its endpoints.
 type CountryChangeRequestBuilder struct {
 	env     CountryChangeRequestEnv
 	dir     string
@@ -50,7 +50,8 @@ type CountryChangeRequestBuilder struct {
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// NewCountryChangeRequestBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
+// NewCountryChangeRequestBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from
+// those files.
 func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*CountryChangeRequestBuilder, error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
 	var voter NodeConfig

@@ -87,8 +87,8 @@ func (c *CountryChangeRequestBuilder) QueryEndpoints(ctx context.Context, urls [
 	return err
 }
 
-// askEndpoints queries all endpoints concurrently. It retries for up to CountryChangeRequestEnv.Retry, until a leader confirms that the reported
-// log is current.
+// askEndpoints queries all endpoints concurrently. It retries for up to CountryChangeRequestEnv.Retry, until a leader confirms
+// that the reported log is current.
 func askEndpoints(ctx context.Context, env CountryChangeRequestEnv, urls []string) ([]endpointAnswer, error) {
 	var earlier error // the previous round's error
 	var ended error   // kept across rounds: the node that reported a restore may go down
@@ -235,8 +235,8 @@ func latestTimeline(env CountryChangeRequestEnv, country registry.Country, answe
 	return 0
 }
 
-// CheckEndpoints checks each endpoint against entry, and reports the results through CountryChangeRequestEnv.Say. Problems are only warnings,
-// because the nodes may be started later.
+// CheckEndpoints checks each endpoint against entry, and reports the results through CountryChangeRequestEnv.Say. Problems are
+// only warnings, because the nodes may be started later.
 func (c *CountryChangeRequestBuilder) CheckEndpoints(ctx context.Context, entry federation.Country) {
 	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup

@@ -6,8 +6,9 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// RecommendedAuditorQuorum returns the recommended auditor quorum for a zone with n auditors: a majority, so that compromising one auditor
-// is not enough to forge a proof. It returns 0 for fewer than three auditors, where a majority could not tolerate losing one.
+// RecommendedAuditorQuorum returns the recommended auditor quorum for a zone with n auditors: a majority, so that compromising
+// one auditor is not enough to forge a proof. It returns 0 for fewer than three auditors, where a majority could not tolerate
+// losing one.
 func RecommendedAuditorQuorum(n int) int {
 	if n < 3 {
 		return 0

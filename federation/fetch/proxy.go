@@ -93,8 +93,8 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	})
 }
 
-// tunnelConn reports the tunnel's target as its RemoteAddr, so that outbound.WrapWithFailover attributes failures to the target instead
-// of the proxy.
+// tunnelConn reports the tunnel's target as its RemoteAddr, so that outbound.WrapWithFailover attributes failures to the target
+// instead of the proxy.
 type tunnelConn struct {
 	net.Conn
 	remote net.Addr

@@ -53,8 +53,8 @@ func (ch *RestoreSelector) PlanRestore(ctx context.Context, prefix string, furth
 	return plan, err
 }
 
-// ListExtraFilesInBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the disaster, so
-// a failure is only a warning.
+// ListExtraFilesInBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the
+// disaster, so a failure is only a warning.
 func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, given Catalog) Catalog {
 	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == ParentLocation(ch.File) {
 		return Catalog{}
@@ -121,8 +121,8 @@ func (ch *RestoreSelector) PlanConnectorRestore(ctx context.Context, company reg
 	return ch.Print(plan.Summarise(ch.Env, plan.Backups[0], time.Time{}))
 }
 
-// SelectExplicitBackupFile selects the backup file that the operator named, and fails if --timeline or --until is also set. Use it for
-// servers without change files.
+// SelectExplicitBackupFile selects the backup file that the operator named, and fails if --timeline or --until is also set. Use
+// it for servers without change files.
 func (ch *RestoreSelector) SelectExplicitBackupFile() error {
 	if ch.Timeline != "" || !ch.Until.IsZero() {
 		return Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")

@@ -13,8 +13,8 @@ import (
 // has no cause. See package cause for how an error gets a cause.
 func Cause(err error) string { return cause.Of(err).Error() }
 
-// PublicCauseOrFallback is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
-// logged.
+// PublicCauseOrFallback is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors
+// that were logged.
 func PublicCauseOrFallback(err error) string { return cmp.Or(Cause(err), "the server log says why") }
 
 // PublicCauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.

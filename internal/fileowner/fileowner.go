@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// LockFileOpenFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner could
-// point a symlink at any of root's files.
+// LockFileOpenFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner
+// could point a symlink at any of root's files.
 const LockFileOpenFlags = os.O_RDWR | os.O_CREATE | noFollow
 
 // ids holds a file's owner, group and hard link count.

@@ -25,9 +25,9 @@ const (
 	errSharingViolation = syscall.Errno(32)
 )
 
-// RetryWhileInUse repeats an operation for up to two seconds while its file is in use. Windows cannot replace or remove a file that another
-// goroutine, process or virus scanner has open, and cannot open a file that is being replaced. On other systems the operation
-// runs once.
+// RetryWhileInUse repeats an operation for up to two seconds while its file is in use. Windows cannot replace or remove a file
+// that another goroutine, process or virus scanner has open, and cannot open a file that is being replaced. On other systems the
+// operation runs once.
 func RetryWhileInUse(operation func() error) error {
 	if runtime.GOOS != "windows" {
 		return operation()

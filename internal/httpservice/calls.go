@@ -19,9 +19,9 @@ const AdminRequestLogMessage = "operator's call"
 // polled lists the read-only paths that monitoring systems poll.
 var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 
-// LogAdminRequests makes s log each admin request when it ends, with the caller, the method and path, and the outcome. Health probes and
-// metrics scrapes are logged only if the caller is unauthorised. Queries, headers and bodies can hold secrets, so they are not
-// logged: a handler adds safe details with AddLogAttrs. Call LogAdminRequests before s starts serving.
+// LogAdminRequests makes s log each admin request when it ends, with the caller, the method and path, and the outcome. Health
+// probes and metrics scrapes are logged only if the caller is unauthorised. Queries, headers and bodies can hold secrets, so they
+// are not logged: a handler adds safe details with AddLogAttrs. Call LogAdminRequests before s starts serving.
 //
 // LogAdminRequests also removes the read and write timeouts, because an admin request may run for any length of time.
 func LogAdminRequests(s *http.Server, log *slog.Logger) {
@@ -40,8 +40,8 @@ func AddLogAttrs(r *http.Request, args ...any) {
 	}
 }
 
-// MarkRequestFailed records why an admin request failed. The request is logged as failed even if status 200 was already sent. Only the
-// first error is kept, so a handler can log a less detailed error than it returns to the operator.
+// MarkRequestFailed records why an admin request failed. The request is logged as failed even if status 200 was already sent.
+// Only the first error is kept, so a handler can log a less detailed error than it returns to the operator.
 func MarkRequestFailed(r *http.Request, why error) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
 		c.failure = why

@@ -109,8 +109,8 @@ func (c *Certificate) ValidityWarning() string {
 // ExpiryTime returns the earliest expiry time in the certificate chain.
 func (c *Certificate) ExpiryTime() time.Time { return chainExpiry(c.current.Load().chain) }
 
-// CertReloadLogger logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable file
-// fails every attempt in the same way.
+// CertReloadLogger logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable
+// file fails every attempt in the same way.
 type CertReloadLogger struct{ last, lastWarning string }
 
 // LogResult logs the result of a reload attempt. The "about" arguments are log attributes that describe the loaded certificate.

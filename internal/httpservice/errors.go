@@ -19,8 +19,8 @@ func invalid(format string, args ...any) error {
 var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that program, "+
 	"or name another address (port 0 picks a free port)")
 
-// ClassifyOpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the cause
-// may be temporary.
+// ClassifyOpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the
+// cause may be temporary.
 func ClassifyOpenError(what string, err error) error {
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {

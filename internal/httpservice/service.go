@@ -66,8 +66,8 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// NewWithDirLock locks the data directory and returns the Service. The error's kind is Invalid for a bad configuration, and Unavailable if
-// another process uses the directory.
+// NewWithDirLock locks the data directory and returns the Service. The error's kind is Invalid for a bad configuration, and
+// Unavailable if another process uses the directory.
 func NewWithDirLock(c Config, log *slog.Logger) (*Service, error) {
 	descriptors, err := OpenFileLimit()
 	if err := cmp.Or(c.Validate(), err); err != nil {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// WithStallTimeout wraps w so that a write fails if it blocks for longer than limit because the client is not reading. It never extends
-// the connection's deadline.
+// WithStallTimeout wraps w so that a write fails if it blocks for longer than limit because the client is not reading. It never
+// extends the connection's deadline.
 func WithStallTimeout(w http.ResponseWriter, limit time.Duration) io.Writer {
 	return stallWriter{w, limit}
 }

@@ -25,8 +25,8 @@ func NormaliseInt(typed string) string {
 	return padded.ReplaceAllString(text, "$1$2")
 }
 
-// NormaliseAmount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it may be a
-// thousands separator.
+// NormaliseAmount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it
+// may be a thousands separator.
 func NormaliseAmount(typed string) string {
 	return cents.ReplaceAllString(TrimSpaceAndQuotes(typed), "$1.$2")
 }

@@ -91,7 +91,8 @@ func isAge(file []byte) bool {
 	return bytes.HasPrefix(file, []byte(ageIntro)) || bytes.HasPrefix(savedPEM(file), []byte(armor.Header))
 }
 
-// IsEncryptedToAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a file.
+// IsEncryptedToAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a
+// file.
 func IsEncryptedToAgeKey(file []byte) bool {
 	_, err := age.Decrypt(unarmored(file), noIdentity{})
 	header, ok := errors.AsType[*age.NoIdentityMatchError](err)

@@ -19,8 +19,8 @@ type KeyFile struct {
 	Saved     []byte // the file as it is on disk
 }
 
-// ReadWithoutDecrypting reads a key file without decrypting it. Like ssh, it rejects an unencrypted private key that other users can access.
-// The error is fs.ErrNotExist if the file is missing.
+// ReadWithoutDecrypting reads a key file without decrypting it. Like ssh, it rejects an unencrypted private key that other users
+// can access. The error is fs.ErrNotExist if the file is missing.
 func ReadWithoutDecrypting(path string) (KeyFile, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -52,8 +52,8 @@ func ReadWithoutDecrypting(path string) (KeyFile, error) {
 	return k, nil
 }
 
-// OpenKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only once. OpenKey is not safe
-// for concurrent use.
+// OpenKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only once. OpenKey
+// is not safe for concurrent use.
 func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
 	k, err := ReadWithoutDecrypting(path)
 	if err != nil {

@@ -42,9 +42,9 @@ const warnEvery = time.Hour
 // sharedSpace is the address range of RFC 6598, which clouds and container networks use as a private range.
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
-// WarnIfUntrustedProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since all of
-// that proxy's clients then share one address's limits. It ignores public addresses, because anybody can send the forwarding
-// headers.
+// WarnIfUntrustedProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since
+// all of that proxy's clients then share one address's limits. It ignores public addresses, because anybody can send the
+// forwarding headers.
 func (c *ClientIdentifier) WarnIfUntrustedProxy(r *http.Request, log *slog.Logger) {
 	if !isForwarded(r) && (!isLoopback(r.RemoteAddr) || !throughProxy(r)) {
 		return

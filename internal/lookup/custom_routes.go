@@ -14,8 +14,8 @@ func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Requ
 	s.customRoute(path, handle)
 }
 
-// HandleStaticFiles is like Handle, but serves small in-memory files. A web page loads many of them, so each costs only a twentieth of
-// a request in the rate limit.
+// HandleStaticFiles is like Handle, but serves small in-memory files. A web page loads many of them, so each costs only a
+// twentieth of a request in the rate limit.
 func (s *Server) HandleStaticFiles(path string, handle func(http.ResponseWriter, *http.Request) error) {
 	s.customRoute(path, handle).cost = fileCost
 }

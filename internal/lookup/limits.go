@@ -59,8 +59,8 @@ func (l *Limits) request(from limit.Source, n float64) error {
 	return nil
 }
 
-// ChargeExtraRequests counts n extra requests against the client's rate limit, for the work that an accepted request caused. It uses a
-// negative Refund, which unlike Take always succeeds.
+// ChargeExtraRequests counts n extra requests against the client's rate limit, for the work that an accepted request caused. It
+// uses a negative Refund, which unlike Take always succeeds.
 func (l *Limits) ChargeExtraRequests(from limit.Source, n int) {
 	l.Requests.Refund(from, -float64(n), time.Now())
 }

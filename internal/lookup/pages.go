@@ -15,7 +15,8 @@ import (
 // EntriesPerRenderStep is the number of entries that a Page renders in one step.
 const EntriesPerRenderStep = 16
 
-// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextRenderStepSize.
+// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call
+// NextRenderStepSize.
 const NoEntryLimit = 0
 
 // Page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
@@ -85,8 +86,8 @@ func (p *Page) NextRenderStepSize() int {
 	return min(p.Left, EntriesPerRenderStep)
 }
 
-// FinishRenderStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done because the
-// client has disconnected.
+// FinishRenderStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done
+// because the client has disconnected.
 func (p *Page) FinishRenderStep(ctx context.Context, n int) error {
 	p.Left -= n
 	p.pauseAfterStep()
@@ -103,8 +104,8 @@ func (p *Page) FinishRenderStep(ctx context.Context, n int) error {
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// Yield is used instead of FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect,
-// and reserves memory.
+// Yield is used instead of FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a
+// disconnect, and reserves memory.
 func (p *Page) Yield(ctx context.Context) error { return p.FinishRenderStep(ctx, 0) }
 
 // Send writes the page as the response, with the given freshness headers.

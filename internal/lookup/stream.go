@@ -11,9 +11,9 @@ import (
 // ErrClientGone means that the client has disconnected, or has stopped reading.
 var ErrClientGone = errors.New("the client disconnected")
 
-// MinClientBytesPerSecond is the lowest average rate, in bytes per second, at which a client may read a long response. The limit exists
-// because the response stays in memory until it is read. The client gets one extra write timeout of slack, and compression time
-// is not counted.
+// MinClientBytesPerSecond is the lowest average rate, in bytes per second, at which a client may read a long response. The limit
+// exists because the response stays in memory until it is read. The client gets one extra write timeout of slack, and compression
+// time is not counted.
 const MinClientBytesPerSecond = 16 << 10
 
 // Stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.

@@ -30,10 +30,10 @@ const (
 // WrapWithFailover returns a failover transport, which moves away from a failing address. A plain http.Transport keeps its
 // connections after a 503, so it would never try a host's other addresses, or notice a DNS change.
 //
-// After a 502, 503 or 504, a request without a response, or a call to ResetPoolAfterWrongServer, later requests to that host use a new
-// connection pool. If the host is an IP address, there is no other machine to try. Its pool is then replaced only after a missing
-// response, because a NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t must
-// dial with NewDialContextFunc or DialAny.
+// After a 502, 503 or 504, a request without a response, or a call to ResetPoolAfterWrongServer, later requests to that host use
+// a new connection pool. If the host is an IP address, there is no other machine to try. Its pool is then replaced only after a
+// missing response, because a NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t
+// must dial with NewDialContextFunc or DialAny.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func WrapWithFailover(t *http.Transport) http.RoundTripper {
@@ -116,15 +116,15 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// IsSuccessfulAPIResponse reports whether a response looks like a successful API response. An HTML page does not, because it must have come
-// from some other server.
+// IsSuccessfulAPIResponse reports whether a response looks like a successful API response. An HTML page does not, because it must
+// have come from some other server.
 func IsSuccessfulAPIResponse(answer *http.Response) bool {
 	isPage := strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html")
 	return answer.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// ResetPoolAfterWrongServer records that a response came from an unintended server, such as one at a host name's former address. With a
-// failover transport, later requests resolve the name again, and prefer its other addresses.
+// ResetPoolAfterWrongServer records that a response came from an unintended server, such as one at a host name's former address.
+// With a failover transport, later requests resolve the name again, and prefer its other addresses.
 func ResetPoolAfterWrongServer(answer *http.Response) {
 	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()

@@ -23,8 +23,8 @@ const (
 	pingTimeout = 10 * time.Second
 )
 
-// NewTransport returns a transport for URLs that the user has configured. It takes its proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. If
-// config is nil, it trusts the system's CAs.
+// NewTransport returns a transport for URLs that the user has configured. It takes its proxy from HTTPS_PROXY, HTTP_PROXY and
+// NO_PROXY. If config is nil, it trusts the system's CAs.
 func NewTransport(config *tls.Config) *http.Transport {
 	if config == nil {
 		config = new(tls.Config)

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// NewReloadingTransport returns a transport that is rebuilt whenever config returns a different pointer, as after the CA file has changed.
-// Later requests never reuse a connection that was verified with the old settings.
+// NewReloadingTransport returns a transport that is rebuilt whenever config returns a different pointer, as after the CA file has
+// changed. Later requests never reuse a connection that was verified with the old settings.
 func NewReloadingTransport(config func() *tls.Config, build func(*tls.Config) http.RoundTripper) http.RoundTripper {
 	t := &reloading{config: config, build: build}
 	first := config()

@@ -40,7 +40,8 @@ const (
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
 )
 
-// LargeResponseHint describes a request with a large response. Small requests avoid its connection, so that they do not queue behind it.
+// LargeResponseHint describes a request with a large response. Small requests avoid its connection, so that they do not queue
+// behind it.
 type LargeResponseHint struct {
 	Weight int // the response's size, as a multiple of an ordinary response
 

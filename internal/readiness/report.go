@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// JSONFormatQueryString is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many monitors that
-// match on the plain text accept JSON by default.
+// JSONFormatQueryString is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many
+// monitors that match on the plain text accept JSON by default.
 const JSONFormatQueryString = "format=json"
 
 // Audience describes who can reach a listener, and determines how much detail /readyz reveals there.

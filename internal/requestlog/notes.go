@@ -24,7 +24,8 @@ func SuppressFailureLog(w http.ResponseWriter) string {
 	return ID(w)
 }
 
-// LogUnansweredRequest logs "request not answered" with the caller's fields. It shares the rate limit that Handler uses for that line.
+// LogUnansweredRequest logs "request not answered" with the caller's fields. It shares the rate limit that Handler uses for that
+// line.
 func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
 	limit := new(LogRateLimiter)
 	if res := find(w); res != nil {
@@ -41,7 +42,8 @@ func SetPlannedOutageDetector(w http.ResponseWriter, isPlanned func() bool) {
 	}
 }
 
-// LogLevelForOutage returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageDetector), otherwise WARN.
+// LogLevelForOutage returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageDetector),
+// otherwise WARN.
 func LogLevelForOutage(w http.ResponseWriter) slog.Level {
 	if res := find(w); res != nil && res.isPlanned != nil && res.isPlanned() {
 		return slog.LevelInfo

@@ -33,8 +33,8 @@ type Policy struct {
 	If func(error) (again bool, atLeast time.Duration)
 }
 
-// ErrorMatcher returns a function for the Policy.If field that retries the errors that match target.
-func ErrorMatcher(target error) func(error) (bool, time.Duration) {
+// IfErrorIs returns a function for the Policy.If field that retries the errors that match target.
+func IfErrorIs(target error) func(error) (bool, time.Duration) {
 	return func(err error) (bool, time.Duration) { return errors.Is(err, target), 0 }
 }
 

@@ -27,8 +27,8 @@ func Hedge(ctx context.Context, n, first int, try Attempt) int {
 	return HedgeIfAllowed(ctx, n, first, try, func(int) bool { return true })
 }
 
-// HedgeIfAllowed is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIfAllowed calls allowed(node) repeatedly. It tries
-// the next node only when that call returns true, or the stalled attempt fails.
+// HedgeIfAllowed is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIfAllowed calls allowed(node)
+// repeatedly. It tries the next node only when that call returns true, or the stalled attempt fails.
 func HedgeIfAllowed(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {

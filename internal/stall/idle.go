@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// IdleTimeoutTransport is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit. The whole
-// transfer may take any time, and waiting for the local side, such as a pipe, does not count.
+// IdleTimeoutTransport is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit.
+// The whole transfer may take any time, and waiting for the local side, such as a pipe, does not count.
 type IdleTimeoutTransport struct {
 	Next          http.RoundTripper
 	Limit         time.Duration

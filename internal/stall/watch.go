@@ -21,8 +21,8 @@ func IsStallError(err error) bool {
 	return ok
 }
 
-// StartPeriodic calls f repeatedly, pausing before each call, until ctx is done or stop is called. stop waits for f to return; call it
-// only once.
+// StartPeriodic calls f repeatedly, pausing before each call, until ctx is done or stop is called. stop waits for f to return;
+// call it only once.
 func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {
@@ -50,8 +50,8 @@ type Watcher struct {
 	silent atomic.Int32 // ticks since the peer last responded
 }
 
-// WatchWithPings returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled when no
-// ping has succeeded within the limit. A call that takes less than a tenth of the limit causes no ping.
+// WatchWithPings returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled
+// when no ping has succeeded within the limit. A call that takes less than a tenth of the limit causes no ping.
 func WatchWithPings(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
@@ -87,8 +87,8 @@ func explain(err, cause error) error {
 	return err
 }
 
-// LivenessTransport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit. It watches the server until
-// the response body is closed. The server is responsive if it sends body data, or gives any response to GET /livez.
+// LivenessTransport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit. It watches the server
+// until the response body is closed. The server is responsive if it sends body data, or gives any response to GET /livez.
 type LivenessTransport struct {
 	Next  http.RoundTripper
 	Limit time.Duration // 0 means no limit

@@ -34,7 +34,8 @@ func RetryUntilOKWithin(t testing.TB, timeout time.Duration, try func() error) {
 	}
 }
 
-// ConditionAsErrorFunc adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the "what" text.
+// ConditionAsErrorFunc adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the
+// "what" text.
 func ConditionAsErrorFunc(what string, ok func() bool) func() error {
 	return func() error {
 		if ok() {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// SetDeterministicRapidFlags makes every rapid.Check in this test binary try the same few cases in every run. Call it in TestMain before
-// m.Run, so that the flags -rapid.checks and -rapid.seed can override it.
+// SetDeterministicRapidFlags makes every rapid.Check in this test binary try the same few cases in every run. Call it in TestMain
+// before m.Run, so that the flags -rapid.checks and -rapid.seed can override it.
 func SetDeterministicRapidFlags(checks int) {
 	must(0, flag.Set("rapid.seed", "1"))
 	must(0, flag.Set("rapid.checks", strconv.Itoa(checks)))

@@ -10,7 +10,8 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
-// BenchmarkProblemSize returns a benchmark's problem size: the usual size, or the tiny size under -short, which only checks that it runs.
+// BenchmarkProblemSize returns a benchmark's problem size: the usual size, or the tiny size under -short, which only checks that
+// it runs.
 func BenchmarkProblemSize(usual, tiny int) int {
 	if testing.Short() {
 		return tiny

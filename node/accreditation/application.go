@@ -172,8 +172,8 @@ func (p *Application) lines() (lines []string) {
 // line formats a name and a value as one indented row of a description.
 func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
 
-// unredacted escapes a value that looks like a URL with a password, so that outbound.RedactURLsInText does not hide it. The signer must see
-// everything that is signed.
+// unredacted escapes a value that looks like a URL with a password, so that outbound.RedactURLsInText does not hide it. The
+// signer must see everything that is signed.
 func unredacted(value string) string {
 	if outbound.RedactURLsInText(value) == value {
 		return value

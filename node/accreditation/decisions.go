@@ -74,8 +74,8 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 	return s
 }
 
-// NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If MayBeSold
-// is true, the caller must ask the operator whether the owner is the same before it approves.
+// NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If
+// MayBeSold is true, the caller must ask the operator whether the owner is the same before it approves.
 func (p *Application) NewDecision(v Verdict, epoch uint64, warnings []string) Decision {
 	if epoch == 0 {
 		epoch = max(1, p.Accreditation.Epoch)

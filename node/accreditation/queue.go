@@ -168,8 +168,8 @@ func CompareOldestFirst(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 
-// PendingEntriesWithLookAlikes returns the entries that await a decision, oldest first, and fills in their look-alikes. The argument must be
-// the result of ListOrganisations.
+// PendingEntriesWithLookAlikes returns the entries that await a decision, oldest first, and fills in their look-alikes. The
+// argument must be the result of ListOrganisations.
 func (x LookAlikeIndex) PendingEntriesWithLookAlikes(all []*Entry) (waiting []*Entry) {
 	for _, e := range all {
 		if e.Waits != "" {

@@ -116,8 +116,8 @@ func TestEventStreamOmitsSealsByDefault(t *testing.T) {
 	})
 }
 
-// TestEventStreamDoesNotRereadOmittedSeals checks that a stream does not reread the seals that it has skipped, and that it keeps sending
-// heartbeats while only seals are written.
+// TestEventStreamDoesNotRereadOmittedSeals checks that a stream does not reread the seals that it has skipped, and that it keeps
+// sending heartbeats while only seals are written.
 func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

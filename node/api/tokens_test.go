@@ -35,8 +35,8 @@ func takeAllTokens(tokens chan struct{}) (free func()) {
 	}
 }
 
-// TestCPUHeavyRequestsHaveConcurrencyLimit checks that a CPU-heavy request waits for a token of its semaphore, and that ordinary lookups
-// succeed meanwhile.
+// TestCPUHeavyRequestsHaveConcurrencyLimit checks that a CPU-heavy request waits for a token of its semaphore, and that ordinary
+// lookups succeed meanwhile.
 func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -110,8 +110,8 @@ func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	})
 }
 
-// TestBatchLookupConcurrencyIsBounded checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens remain for
-// other batches.
+// TestBatchLookupConcurrencyIsBounded checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens
+// remain for other batches.
 func TestBatchLookupConcurrencyIsBounded(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()

@@ -237,8 +237,8 @@ func (w *Monitor) RecordAgreementWithMajority() {
 	w.recordCorrect(now, offset)
 }
 
-// RecordAgreementWithLeader records that the clock agrees with the leader's clock, which is not suspect. That clears a warning about a
-// step or a long gap.
+// RecordAgreementWithLeader records that the clock agrees with the leader's clock, which is not suspect. That clears a warning
+// about a step or a long gap.
 func (w *Monitor) RecordAgreementWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

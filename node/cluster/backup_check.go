@@ -182,8 +182,8 @@ func (c *Cluster) compareAtStart() {
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than its data. names are the files that
-// a backup command has found, and that this node has no record of.
+// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than its data. names are the files
+// that a backup command has found, and that this node has no record of.
 func (c *Cluster) PutOnHoldIfBehindBackups(names []string) {
 	if c.backupCheck.isBehind() {
 		return

@@ -105,9 +105,9 @@ func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, 
 	return result, c.withNetworkCause(err)
 }
 
-// AnnouncePendingWrite announces a write that is about to be parsed and have its signature verified. While many writes are announced, the
-// leader delays its next batch to include them. The caller must call the returned function exactly once, even if the write is
-// invalid, and must do so before it calls Submit.
+// AnnouncePendingWrite announces a write that is about to be parsed and have its signature verified. While many writes are
+// announced, the leader delays its next batch to include them. The caller must call the returned function exactly once, even if
+// the write is invalid, and must do so before it calls Submit.
 func (c *Cluster) AnnouncePendingWrite() (parsed func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
@@ -213,9 +213,9 @@ func (c *Cluster) ClockReport() wire.ClockReport {
 	}
 }
 
-// RegistryTimeAheadBy returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It returns 0 for a
-// difference of up to MaxClockOffset, which is tolerated. A positive result means that this clock is wrong, or that an entry was
-// written with a wrong clock.
+// RegistryTimeAheadBy returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It
+// returns 0 for a difference of up to MaxClockOffset, which is tolerated. A positive result means that this clock is wrong, or
+// that an entry was written with a wrong clock.
 func (c *Cluster) RegistryTimeAheadBy() time.Duration { return c.clocks.RegistryTimeAheadBy() }
 
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
@@ -229,8 +229,8 @@ func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	return before, c.clocks.Watch.Save()
 }
 
-// WitnessObjections returns the witness objections that block the signing of the registry's log. A witness objects if it has cosigned a
-// checkpoint that the log does not extend. Only voters track objections.
+// WitnessObjections returns the witness objections that block the signing of the registry's log. A witness objects if it has
+// cosigned a checkpoint that the log does not extend. Only voters track objections.
 func (c *Cluster) WitnessObjections() []logsigner.Objection {
 	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
@@ -244,8 +244,8 @@ func (c *Cluster) WitnessObjections() []logsigner.Objection {
 // information.
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
-// OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It returns
-// the errors of logsigner.ObjectionStore.Overrule.
+// OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It
+// returns the errors of logsigner.ObjectionStore.Overrule.
 //
 // The special name wire.OverruleBackups instead lifts the hold that CheckNotBehindBackups reports. That affects only this node, and
 // needs no leader.

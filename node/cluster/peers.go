@@ -53,8 +53,8 @@ func (c *Cluster) networkCause() string {
 	return c.describeOutages(startup.VoterNames(c.raft.Members()), 0)
 }
 
-// UnreachablePeersWarning names the members that have been unreachable for Config.ReportWait, and gives the reasons. The text contains no
-// host names or paths. It is "" if all members are reachable, or if the fault is local.
+// UnreachablePeersWarning names the members that have been unreachable for Config.ReportWait, and gives the reasons. The text
+// contains no host names or paths. It is "" if all members are reachable, or if the fault is local.
 func (c *Cluster) UnreachablePeersWarning() string {
 	if c.cfg.NetFault() != nil {
 		return ""
@@ -134,8 +134,8 @@ func (c *Cluster) addOutages(overview *wire.Overview) {
 	}
 }
 
-// FetchNodeProfiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out members that
-// do not answer.
+// FetchNodeProfiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out
+// members that do not answer.
 func (c *Cluster) FetchNodeProfiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.NodeProfile {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.LeaderWait)
 	defer cancel()

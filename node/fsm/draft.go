@@ -55,8 +55,8 @@ func (d *RestoreDraft) SetSavepoint() (vfs.File, error) {
 
 func (d *RestoreDraft) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
 
-// RollBackToSavepoint discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only Close may be
-// called.
+// RollBackToSavepoint discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only
+// Close may be called.
 func (d *RestoreDraft) RollBackToSavepoint() error {
 	fs := d.options.FS
 	err := d.Store.Close()

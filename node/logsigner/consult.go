@@ -119,8 +119,8 @@ func (ws *WitnessClient) CopyStateFrom(before *WitnessClient) {
 	}
 }
 
-// InitFromCheckpoint initializes the witnesses' state from the last published checkpoint, which another leader may have collected. It treats
-// that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
+// InitFromCheckpoint initializes the witnesses' state from the last published checkpoint, which another leader may have
+// collected. It treats that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
 func (ws *WitnessClient) InitFromCheckpoint(published proof.Checkpoint) {
 	for name, cosigned := range Cosigners(ws.trust, published) {
 		ws.states[name].secondQuorumTimeout.Store(0)

@@ -109,8 +109,8 @@ func (s *Signer) guardError(err error) error {
 		"If it is the only node, recover with dcann backup and dcann restore, which begin a new log", err)
 }
 
-// SignEmptyCheckpoint returns the checkpoint of size 0 as a signed note. Every log extends that checkpoint, so it can never be evidence of
-// a fork.
+// SignEmptyCheckpoint returns the checkpoint of size 0 as a signed note. Every log extends that checkpoint, so it can never be
+// evidence of a fork.
 func (s *Signer) SignEmptyCheckpoint(origin string) (string, error) {
 	signer, err := s.signer(origin)
 	if err != nil {
@@ -136,8 +136,8 @@ type SignedCheckpointInfo struct {
 	ConfigIndex    uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
 }
 
-// LastSignedCheckpoint returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
-// that error. It may be called from any goroutine.
+// LastSignedCheckpoint returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read;
+// Sign reports that error. It may be called from any goroutine.
 func (s *Signer) LastSignedCheckpoint() *SignedCheckpointInfo {
 	c, configIndex, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -18,8 +18,8 @@ const remoteDialMemory = 10 * time.Second
 var errLoopback = errors.New("this node listens for its peers only on a loopback address, which other machines cannot reach " +
 	"(/etc/hosts may map its host name to one): set node-listen to :PORT, and restart it")
 
-// CertificateExpiry returns when the node certificate in use expires, or its CA certificate if that is earlier. If Reload has rejected a
-// changed file, the previous certificate is still in use.
+// CertificateExpiry returns when the node certificate in use expires, or its CA certificate if that is earlier. If Reload has
+// rejected a changed file, the previous certificate is still in use.
 func (m *Mesh) CertificateExpiry() time.Time { return m.identity.Load().firstToExpire.NotAfter }
 
 // Fault returns why the other nodes cannot connect to this one, if the cause is its certificate or its listener. It does no I/O.
@@ -81,8 +81,8 @@ func firstToExpire(chains [][]*x509.Certificate) *x509.Certificate {
 	return latest
 }
 
-// unreachableOnLoopback reports whether this node listens on loopback although it has a peer on another machine. It returns false once
-// a peer has connected anyway, for example through a tunnel or a sidecar proxy.
+// unreachableOnLoopback reports whether this node listens on loopback although it has a peer on another machine. It returns false
+// once a peer has connected anyway, for example through a tunnel or a sidecar proxy.
 func (m *Mesh) unreachableOnLoopback() bool {
 	if m.reached.Load() || !IPOf(m.listener.Addr()).IsLoopback() {
 		return false

@@ -50,8 +50,8 @@ func (e *DialError) Error() string {
 }
 func (e *DialError) Unwrap() error { return e.Err }
 
-// WrapAsPlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
-// recognises the error even after it has crossed an RPC.
+// WrapAsPlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine.
+// IsPlannedStop recognises the error even after it has crossed an RPC.
 func WrapAsPlannedStop(err error) error { return planned{err} }
 
 type planned struct{ error }

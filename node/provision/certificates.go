@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ReadNodeCertificates returns the certificate of each node in a cluster directory, keyed by node name. It does not need the CA's private
-// key.
+// ReadNodeCertificates returns the certificate of each node in a cluster directory, keyed by node name. It does not need the CA's
+// private key.
 func ReadNodeCertificates(env Dependencies, dir string) (map[string]wire.NodeCertificate, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {

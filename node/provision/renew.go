@@ -21,8 +21,8 @@ func newAuthority(country registry.Country, now time.Time) (*peer.Authority, err
 	return peer.NewAuthority("dcann registry of country "+string(country), now)
 }
 
-// RenewCertificates issues new certificates for the named nodes, or for all nodes if none are named. The certificates are valid for the given
-// duration, but expire no later than the CA certificate.
+// RenewCertificates issues new certificates for the named nodes, or for all nodes if none are named. The certificates are valid
+// for the given duration, but expire no later than the CA certificate.
 func (d *ClusterDir) RenewCertificates(names []string, validity time.Duration) (RenewalResult, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(d.members, func(n member) bool { return n.Name == name }) {

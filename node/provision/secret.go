@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// KubernetesSecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their file
-// names in a pod. dir must be absolute.
+// KubernetesSecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their
+// file names in a pod. dir must be absolute.
 func KubernetesSecretFiles(env Dependencies, dir string) (map[string][]byte, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {

@@ -20,7 +20,8 @@ import (
 // must not trust its contents.
 type KeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
-// KeySourceFromLogKeys returns a KeySource that filters the given note verifier keys, and keeps those for a log of the restored country.
+// KeySourceFromLogKeys returns a KeySource that filters the given note verifier keys, and keeps those for a log of the restored
+// country.
 func KeySourceFromLogKeys(keys []string) KeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
 		for _, key := range keys {

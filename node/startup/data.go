@@ -33,8 +33,8 @@ type NodeStorage struct {
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 
-// OpenNodeStorage opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The callback
-// is called with the cause if the log becomes unwritable.
+// OpenNodeStorage opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The
+// callback is called with the cause if the log becomes unwritable.
 func OpenNodeStorage(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*NodeStorage, error) {
 	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
 	if err != nil {

@@ -87,9 +87,9 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 
 // storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if the argument is nil.
 //
-// If this node already has a record, that record is from an earlier admission that did not complete. It may list former members
-// that have rejoined since, and this node would wrongly ignore them. So the received record replaces it, unless the stored record
-// has a higher term. In that case the sender missed a later recovery, which must have dropped the sender.
+// An incomplete admission may have left an old record here. It is overwritten, because it may list former members that have
+// rejoined since, and this node would wrongly ignore them. The exception is an old record with a higher term. Then there was a
+// later recovery that the sender does not know of, so the sender is no longer a member.
 func (d *NodeStorage) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {

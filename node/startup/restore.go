@@ -81,8 +81,8 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	return h, errors.Join(err, vfsutil.SyncDir(vfs.Default, dir))
 }
 
-// HasNeverJoinedCluster reports whether dir holds only the empty Raft log and state of a node that was started, but never became a member
-// of a cluster. It returns false if anything cannot be read.
+// HasNeverJoinedCluster reports whether dir holds only the empty Raft log and state of a node that was started, but never became
+// a member of a cluster. It returns false if anything cannot be read.
 func HasNeverJoinedCluster(cfg Config, dir string) bool {
 	path := filepath.Join(cfg.Dir, raftlog.FileName)
 	if _, err := os.Stat(path); err != nil {

@@ -233,8 +233,8 @@ func (l Log) NextPublishSignal() <-chan struct{} {
 	return l.s.notifier.published
 }
 
-// EarlierTimelineCheckpoints returns the last stored checkpoint of each earlier timeline, as signed notes, oldest first. The caller must
-// not modify the list.
+// EarlierTimelineCheckpoints returns the last stored checkpoint of each earlier timeline, as signed notes, oldest first. The
+// caller must not modify the list.
 func (l Log) EarlierTimelineCheckpoints() []string { return l.s.visible.Load().former }
 
 // UnpublishedCheckpoint returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the

@@ -32,8 +32,8 @@ const (
 // subject that is not a record.
 func (s Status) Record() Status { return s & recordBits }
 
-// AccreditationPart returns the accreditation part of the status: one of the Org values, or 0. The result is meaningless for a subject
-// that is not a record.
+// AccreditationPart returns the accreditation part of the status: one of the Org values, or 0. The result is meaningless for a
+// subject that is not a record.
 func (s Status) AccreditationPart() Status { return s & orgBits }
 
 // after returns the status after a leaf of this type.

@@ -147,8 +147,8 @@ func openings(leaves []Leaf) map[Key]Opening {
 	return contents
 }
 
-// TestVectors compares testdata with what this package computes. TestJavaScriptUnitTests in scripts/e2e/javascript checks the same file
-// with another implementation.
+// TestVectors compares testdata with what this package computes. TestJavaScriptUnitTests in scripts/e2e/javascript checks the
+// same file with another implementation.
 func TestVectors(t *testing.T) {
 	t.Parallel()
 	got, err := json.MarshalIndent(makeVectors(t), "", " ")

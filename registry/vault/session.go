@@ -186,7 +186,7 @@ func (s *Session) deletePlace(ctx context.Context, id, path, query string) error
 
 // afterTest retries a request while the gate is still testing its upstream, which can take minutes if the upstream is slow.
 func afterTest(ctx context.Context, request func() error) error {
-	return retry.Run(ctx, retry.Policy{For: 5 * time.Minute, First: time.Second, If: retry.ErrorMatcher(Testing)}, request)
+	return retry.Run(ctx, retry.Policy{For: 5 * time.Minute, First: time.Second, If: retry.IfErrorIs(Testing)}, request)
 }
 
 // Holder returns all of the holder's folders and grants. The result is not verified.

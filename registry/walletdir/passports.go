@@ -75,8 +75,7 @@ func (all byID) saw(op *registry.Operation) {
 	}
 }
 
-// ListPassports returns the passports that a wallet directory has changed or checked. The error reports the files that were
-// skipped.
+// ListPassports returns the passports that were updated or checked using this wallet directory. The error lists the skipped files.
 func ListPassports(dir wallet.Dir) (list []*PassportSummary, damage error) {
 	all := byID{}
 	for _, path := range jsonFiles(dir, "proofs") {

@@ -148,8 +148,8 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	return attestation, nil
 }
 
-// LogInWithLocalBrowser runs a login with a browser on this machine (RFC 8252). It passes the authorization URL to the open function, and waits
-// until the browser is redirected back or ctx is done. An error comes from Finish or from context.Cause(ctx).
+// LogInWithLocalBrowser runs a login with a browser on this machine (RFC 8252). It passes the authorization URL to the open
+// function, and waits until the browser is redirected back or ctx is done. An error comes from Finish or from context.Cause(ctx).
 func (a *Client) LogInWithLocalBrowser(ctx context.Context, by grant.Signer, kind grant.LinkKind,
 	open func(url string)) (*grant.Attestation, error) {
 	listener, err := httpservice.ListenTCP("127.0.0.1:0")

@@ -21,9 +21,10 @@ type CoalitionClient struct {
 	transport http.RoundTripper
 }
 
-// FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the digest in
-// the offer. The company argument is the coalition's verified record. The coalition can point its domain at any address, so the
-// transport must block requests to internal hosts. The error's kind is NotFound if the company is not a coalition.
+// FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the
+// digest in the offer. The company argument is the coalition's verified record. The coalition can point its domain at any
+// address, so the transport must block requests to internal hosts. The error's kind is NotFound if the company is not a
+// coalition.
 func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*CoalitionClient, error) {
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)

@@ -385,9 +385,9 @@ type PassportStatus struct {
 	FinalAt time.Time // when a deactivation that can still be undone becomes final
 }
 
-// ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
-// The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after that time may use a
-// key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
+// ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the
+// passport has ended. The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after
+// that time may use a key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
 func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {

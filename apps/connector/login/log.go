@@ -11,8 +11,8 @@ import (
 // The rate limit for each log message: lines per second, and burst size.
 const lineRate, lineBurst = 1.0 / 60, 10
 
-// NewRateLimitedLogger returns a logger that rate-limits each distinct message. The limit is needed because anyone can make a login or a
-// token request fail, and each failure logs a line.
+// NewRateLimitedLogger returns a logger that rate-limits each distinct message. The limit is needed because anyone can make a
+// login or a token request fail, and each failure logs a line.
 func NewRateLimitedLogger(log *slog.Logger) *slog.Logger {
 	return slog.New(limitedLog{log.Handler(), limit.NewTokenBuckets[string](lineRate, lineBurst)})
 }

@@ -351,7 +351,8 @@ func (p *RestorePlan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
 
-// accepts reports whether the operator has agreed, with AcceptJournalCopyFlag, to treat a journal copy from the given time as complete.
+// accepts reports whether the operator has agreed, with AcceptJournalCopyFlag, to treat a journal copy from the given time as
+// complete.
 func (p *RestorePlan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }

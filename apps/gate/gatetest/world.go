@@ -295,8 +295,8 @@ func (w *World) NewCompanyWithDomain(domain string, most *registry.Bounds) Organ
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }
 
-// NewCompanyWithName registers a company with the given name. A test cannot set the name later, because the fake registry cannot rename
-// an organisation.
+// NewCompanyWithName registers a company with the given name. A test cannot set the name later, because the fake registry cannot
+// rename an organisation.
 func (w *World) NewCompanyWithName(name string) Organisation {
 	return w.organisation(registry.Record{Name: name, Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases}}}})

@@ -16,8 +16,8 @@ import (
 // maxListing limits the size of an upstream's listing in bytes. That is enough for some 50,000 files in one folder.
 const maxListing = 32 << 20
 
-// scratchMaxAge is the age at which an upload's temporary file is assumed to be left over from a killed gate. ListIncludingInvalidNames then
-// removes it.
+// scratchMaxAge is the age at which an upload's temporary file is assumed to be left over from a killed gate.
+// ListIncludingInvalidNames then removes it.
 const scratchMaxAge = 48 * time.Hour
 
 // Item is a file or a folder in a listing. Size and Modified are zero if the upstream does not report them.
@@ -60,8 +60,9 @@ func (v *Client) ListIncludingInvalidNames(ctx context.Context, dir string) ([]I
 	return v.ListSubfolder(ctx, strings.TrimSuffix(dir, "/")+"/", "")
 }
 
-// ListSubfolder is like ListIncludingInvalidNames, but lists the named subfolder of dir, or dir itself if name is empty. Both dir and name end in a
-// slash. A missing subfolder is reported as empty, unless its parent lists it, in which case the error is ErrListedFolderMissing.
+// ListSubfolder is like ListIncludingInvalidNames, but lists the named subfolder of dir, or dir itself if name is empty. Both dir
+// and name end in a slash. A missing subfolder is reported as empty, unless its parent lists it, in which case the error is
+// ErrListedFolderMissing.
 func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {

@@ -58,7 +58,7 @@ func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *F
 // does not look the names up first, so pass only names that the upstream has listed and served as files. A missing file is not an
 // error.
 func (v *Client) RemoveFiles(ctx context.Context, dir string, names []string) error {
-	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.ErrorMatcher(errBusy)}
+	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.IfErrorIs(errBusy)}
 	for _, name := range names {
 		if err := checkFile(dir, name); err != nil {
 			return err

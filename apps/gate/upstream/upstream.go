@@ -234,7 +234,7 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 // folder, a request without a body is retried for a few seconds.
 func (v *Client) status(ctx context.Context, r request) (int, error) {
 	locked := errors.New("locked")
-	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.ErrorMatcher(locked)}
+	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.IfErrorIs(locked)}
 	status, err := retry.Do(ctx, policy, func() (int, error) {
 		resp, err := v.send(ctx, r)
 		if err != nil {

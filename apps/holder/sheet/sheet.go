@@ -246,8 +246,8 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport))
 }
 
-// KeyWithoutPassportCheck is like Key, but does not require that the passport lists the key. It verifies only the BIP-39 checksum. The
-// error's kind is Invalid.
+// KeyWithoutPassportCheck is like Key, but does not require that the passport lists the key. It verifies only the BIP-39
+// checksum. The error's kind is Invalid.
 func (s Sheet) KeyWithoutPassportCheck() (jws.PrivateKey, error) {
 	key, err := keyOf(s.Words)
 	if err != nil {

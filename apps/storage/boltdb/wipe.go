@@ -14,8 +14,8 @@ import (
 // wipePages is the number of pages that Wipe checks in one step, during which it blocks Updates.
 const wipePages = 1024
 
-// Wipe implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an erased customer's data,
-// remain in its free pages. Wipe overwrites these pages with zeros, through a second handle of the file. It waits for
+// Wipe implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an erased customer's
+// data, remain in its free pages. Wipe overwrites these pages with zeros, through a second handle of the file. It waits for
 // running Snapshots.
 func (s *Store) Wipe(ctx context.Context) error {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// S3FaultProxy is a reverse proxy in front of an S3 server. It injects faults, to imitate other S3 services. It is safe for concurrent
-// use.
+// S3FaultProxy is a reverse proxy in front of an S3 server. It injects faults, to imitate other S3 services. It is safe for
+// concurrent use.
 type S3FaultProxy struct {
 	URL   string
 	fault atomic.Pointer[S3FaultHandler]

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// StartNginxProxy runs nginx for the rest of the test, and returns the path of its error log. The directives go in the http block, and
-// must make nginx listen on the given address.
+// StartNginxProxy runs nginx for the rest of the test, and returns the path of its error log. The directives go in the http
+// block, and must make nginx listen on the given address.
 func StartNginxProxy(t testing.TB, address, directives string) (log string) {
 	t.Helper()
 	program := testkit.ToolPath(t, "nginx")

@@ -85,8 +85,8 @@ func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 	return "http://" + host
 }
 
-// StartSolidServer starts the Community Solid Server on loopback for the rest of the test, with file-based storage. It returns the URL of
-// the root container, which anybody may write to.
+// StartSolidServer starts the Community Solid Server on loopback for the rest of the test, with file-based storage. It returns
+// the URL of the root container, which anybody may write to.
 func StartSolidServer(t testing.TB) (base string) {
 	t.Helper()
 	const program = "apps/storage/storagetest/solid/node_modules/@solid/community-server/bin/server.js"

@@ -44,7 +44,7 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 }
 
 // A grant that was transferred from an export can be revoked while the old vault is down, and cannot be transferred again.
-func TestRevocationAfterMoveFromExport(t *testing.T) {
+func TestImportedGrantCanBeRevokedWhileOldVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()

@@ -16,8 +16,8 @@ var (
 	checkName   = regexp.MustCompile("`([a-z-]+)`")
 )
 
-// TestChecksTable compares the manual's list of a node's checks with the node's metrics. TestChecksOfEveryServerAreDocumented covers the
-// other servers.
+// TestChecksTable compares the manual's list of a node's checks with the node's metrics. TestChecksOfEveryServerAreDocumented
+// covers the other servers.
 func TestChecksTable(t *testing.T) {
 	t.Parallel()
 	address, _ := devNode(t)

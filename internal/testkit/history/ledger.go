@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// LogPositionChecker records which operation the responses reported at each log position. The zero value is ready to use. It is not safe for
-// concurrent use.
+// LogPositionChecker records which operation the responses reported at each log position. The zero value is ready to use. It is
+// not safe for concurrent use.
 type LogPositionChecker struct {
 	at map[uint64]registry.OpID
 	of map[registry.OpID]uint64

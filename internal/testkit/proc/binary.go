@@ -14,8 +14,8 @@ import (
 // BuildDcann builds dcann from this tree and puts it at path. The tags and flags are those of "go build", and GOFLAGS applies. The
 // working directory must be inside the module.
 //
-// Go caches the linked binary for "go run", but not for "go build". So BuildDcann uses "go run", and all processes share one link step
-// for each variant. Build then copies the binary for each caller.
+// Go caches the linked binary for "go run", but not for "go build". So BuildDcann uses "go run", and all processes share one link
+// step for each variant. Build then copies the binary for each caller.
 func BuildDcann(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
@@ -32,8 +32,8 @@ type binary struct {
 	err  error
 }
 
-// DcannBinaryPath returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its directory.
-// All tests in the process share it, so their TestMain must defer RemoveBinaries.
+// DcannBinaryPath returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its
+// directory. All tests in the process share it, so their TestMain must defer RemoveBinaries.
 func DcannBinaryPath(t testing.TB, tags ...string) string {
 	t.Helper()
 	list := strings.Join(tags, ",")

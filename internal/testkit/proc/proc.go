@@ -107,8 +107,8 @@ func (p *Process) Stop(signal os.Signal) int {
 // awaitTimeout is only a guard against hangs. On a busy machine, an interpreter can take minutes to load a server.
 const awaitTimeout = 8 * time.Minute
 
-// AwaitCondition polls ready() until it returns nil. It gives up when the process exits, ctx is done, or 8 minutes have passed. The error
-// then includes the end of the process's output.
+// AwaitCondition polls ready() until it returns nil. It gives up when the process exits, ctx is done, or 8 minutes have passed.
+// The error then includes the end of the process's output.
 func (p *Process) AwaitCondition(ctx context.Context, ready func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

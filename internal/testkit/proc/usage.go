@@ -10,7 +10,8 @@ import (
 
 // This file reads a running process's statistics from Linux's /proc. See proc(5).
 
-// ProcStatFields returns the fields of /proc/PID/stat that follow the process's name. The first field is the state, such as T for stopped.
+// ProcStatFields returns the fields of /proc/PID/stat that follow the process's name. The first field is the state, such as T for
+// stopped.
 func (p *Process) ProcStatFields() ([]string, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
 	afterName := text[bytes.LastIndexByte(text, ')')+1:] // the name may hold any character

@@ -16,8 +16,8 @@ import (
 // This file builds proofs from the Merkle map, which holds each subject's opening: its number of log leaves and a hash chain over
 // them. A strand's leaves are its provider's acceptances and withdrawals.
 
-// ProveSubject returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the result of
-// [Trees.PublishedMap].
+// ProveSubject returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the
+// result of [Trees.PublishedMap].
 func ProveSubject(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
 	rows, err := openRows(r)
 	if err != nil {

@@ -42,7 +42,8 @@ const (
 	SameOrOlderZone // the registry's version is the same or older, or there is no root zone
 )
 
-// CachedResponseFacts describe one cached response, and what the resolver has learnt since fetching it. The zero CachedResponseFacts yield Fetch.
+// CachedResponseFacts describe one cached response, and what the resolver has learnt since fetching it. The zero
+// CachedResponseFacts yield Fetch.
 type CachedResponseFacts struct {
 	Now     time.Time
 	Fetched time.Time // time of the fetch, or of the last log poll that found no change

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// SharedResultsFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
-// next. The Store of such a list is named after the list's identifiers, and so starts empty whenever they change.
+// SharedResultsFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe,
+// to the next. The Store of such a list is named after the list's identifiers, and so starts empty whenever they change.
 //
 // Each list still needs its own Store: two jobs with different lists must both report a change to a customer who is on both
 // lists. Such jobs may run concurrently, so the shared file is open only during a call. If the path is empty, nothing is stored.

@@ -95,7 +95,7 @@ type Observation struct {
 	ID    registry.ID
 	Facts Facts
 
-	// Shared is the last result that any version of the list has stored, or nil: see SharedResultsFile.
+	// Shared is the identifier's last result in SharedResultsFile, which outlives edits of the list. It is nil if there is none.
 	Shared Facts
 }
 

@@ -55,8 +55,8 @@ const (
 	skipUnreachable = time.Minute
 )
 
-// CustomerDepartureChecker finds the customers who have left the vault or come back. It looks up the passport of each customer who has a
-// folder, because a holder can deactivate the passport or move a strand without notifying this gate.
+// CustomerDepartureChecker finds the customers who have left the vault or come back. It looks up the passport of each customer
+// who has a folder, because a holder can deactivate the passport or move a strand without notifying this gate.
 type CustomerDepartureChecker struct {
 	Store   rows.Store
 	Lookups *lookups.Resolver

@@ -259,7 +259,8 @@ func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ er
 var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 	"the provider has removed this customer: ask the provider for a new invitation")
 
-// ErrInvalidInvitationCode is returned for a mistyped, used or expired invitation code. It does not reveal whether the code ever existed.
+// ErrInvalidInvitationCode is returned for a mistyped, used or expired invitation code. It does not reveal whether the code ever
+// existed.
 var ErrInvalidInvitationCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 

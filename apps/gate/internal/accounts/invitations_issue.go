@@ -97,9 +97,9 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an earlier bulk
-// run issued for it. It records that the current run has seen the account. It fails if the account appears twice in this run, or
-// if the invitation differs from r.
+// MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an
+// earlier bulk run issued for it. It records that the current run has seen the account. It fails if the account appears twice in
+// this run, or if the invitation differs from r.
 func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {

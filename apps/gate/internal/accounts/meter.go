@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MonthlyUsageRow is a customer's usage in one month, in bytes. Sent and Received include file contents and listings. The JSON tags also
-// name the members of the stored CBOR map.
+// MonthlyUsageRow is a customer's usage in one month, in bytes. Sent and Received include file contents and listings. The JSON
+// tags also name the members of the stored CBOR map.
 type MonthlyUsageRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
 	Peak     int64  `json:"peakBytes"`      // the most bytes stored for the customer at one time, including the trash

@@ -61,8 +61,8 @@ type CustomerRow struct {
 // FailClosed zeroes a row that cannot be decoded, so the customer gets the gate's default quota.
 func (c *CustomerRow) FailClosed() { *c = CustomerRow{} }
 
-// JournalAlias returns the hash that identifies this customer in the revocation journal. A customer who joins again gets a new alias, so
-// that replaying their earlier erasure does not affect them.
+// JournalAlias returns the hash that identifies this customer in the revocation journal. A customer who joins again gets a new
+// alias, so that replaying their earlier erasure does not affect them.
 func (c CustomerRow) JournalAlias(passport registry.ID) string {
 	return rows.HashedAlias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }

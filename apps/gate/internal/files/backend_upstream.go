@@ -21,8 +21,8 @@ import (
 // UpstreamBackend is the Backend of a gate whose files are on an upstream WebDAV or Solid server. The gate's store holds only a
 // row for each customer's folder, and a revision number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks the same as an upstream with no files. To distinguish the two, RecordFolderExistence remembers
-// folders that were seen at the upstream, and the verify method fails if all of them are gone.
+// An upstream that has lost its disk looks the same as an upstream with no files. To distinguish the two, RecordFolderExistence
+// remembers folders that were seen at the upstream, and the verify method fails if all of them are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
 // Values for the last argument of RecordFolderExistence. They say whether the caller expects the folder to exist at the upstream.

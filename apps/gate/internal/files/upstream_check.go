@@ -92,12 +92,12 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// RecordFolderExistence updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored, because
-// the next call tries again.
+// RecordFolderExistence updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored,
+// because the next call tries again.
 //
-// The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion. RecordFolderExistence is
-// called after ordinary requests, so it queries the upstream only if the record differs from that guess. It always records the
-// upstream's response, never the guess.
+// The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion.
+// RecordFolderExistence is called after ordinary requests, so it queries the upstream only if the record differs from that guess.
+// It always records the upstream's response, never the guess.
 func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.FileLocation, expected bool) {
 	var known bool
 	var folder string
@@ -130,8 +130,8 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 	})
 }
 
-// SeedFolderExistenceRecords calls RecordFolderExistence for the first few customers' folders. This initialises a store from an earlier release,
-// which recorded no upstream folders.
+// SeedFolderExistenceRecords calls RecordFolderExistence for the first few customers' folders. This initialises a store from an
+// earlier release, which recorded no upstream folders.
 func (u UpstreamFolders) SeedFolderExistenceRecords(ctx context.Context) {
 	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolderExistence
 	for _, e := range first {

@@ -306,7 +306,8 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 	return done, err
 }
 
-// RemoveIfNeverUsed permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a move.
+// RemoveIfNeverUsed permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a
+// move.
 func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 	var p rows.Folder
 	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {

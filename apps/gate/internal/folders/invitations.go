@@ -50,7 +50,8 @@ type InvitationResult struct {
 	Refusal error
 }
 
-// IssueInvitations issues a batch of invitations, and returns a result for each request. A rejected request does not affect the others.
+// IssueInvitations issues a batch of invitations, and returns a result for each request. A rejected request does not affect the
+// others.
 func (ps *Service) IssueInvitations(ctx context.Context, b InvitationBatch) ([]InvitationResult, error) {
 	if b.Valid <= 0 {
 		return nil, grant.Errorf(vault.Invalid,

@@ -31,8 +31,8 @@ type Feed struct {
 	Log    *slog.Logger
 }
 
-// ProcessPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
-// kept, and ProcessAllPendingChanges retries it.
+// ProcessPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure
+// the row is kept, and ProcessAllPendingChanges retries it.
 func (nf *Feed) ProcessPendingChanges(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)

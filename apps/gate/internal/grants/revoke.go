@@ -44,7 +44,7 @@ func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, e
 
 	// The first attempt ends the grant even if the signer is busy. Retry to get the receipt too, because the company learns of
 	// the ending only from the receipt.
-	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.ErrorMatcher(errEndedUnsigned)}
+	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.IfErrorIs(errEndedUnsigned)}
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
 }
 

@@ -134,7 +134,8 @@ func QueueEntryWithNextCounter(t *rows.Txn, holder registry.ID, now time.Time, e
 	return e.Counter
 }
 
-// EntryCollector is a storage.Tx that collects journal entries, which the transaction's owner appends to the journal after the commit.
+// EntryCollector is a storage.Tx that collects journal entries, which the transaction's owner appends to the journal after the
+// commit.
 type EntryCollector interface {
 	// Collect receives the text of an entry, and the key of the job that would append it after a crash.
 	Collect(entry, jobKey string)

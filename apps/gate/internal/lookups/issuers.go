@@ -25,8 +25,8 @@ const (
 	issuerRecheckTimeout = 5 * time.Second
 )
 
-// IssuerSelector chooses which of the provider's URLs (OAuth issuers) serves a request. Call its methods only once Provider.Identity is
-// known.
+// IssuerSelector chooses which of the provider's URLs (OAuth issuers) serves a request. Call its methods only once
+// Provider.Identity is known.
 type IssuerSelector struct {
 	provider *Provider
 

@@ -80,8 +80,8 @@ func (p *ResolvedRecord) IsRegistryUnreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.Missing
 }
 
-// IsLastChangeFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
-// a thief has made it with a stolen key.
+// IsLastChangeFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it,
+// in case a thief has made it with a stolen key.
 func (p *ResolvedRecord) IsLastChangeFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
@@ -183,8 +183,8 @@ func NewRateLimiter(perSecond, burstSeconds float64) *limit.RateLimiter {
 	return limit.NewRateLimiter(perSecond, max(perSecond*burstSeconds, 1))
 }
 
-// ConsumeRateLimitToken charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
-// long the address must wait.
+// ConsumeRateLimitToken charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or
+// else how long the address must wait.
 func (ps *Resolver) ConsumeRateLimitToken(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
@@ -225,8 +225,9 @@ func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecor
 	return ps.Get(ctx, id)
 }
 
-// GetAtLeastStoredVersion is like Get, but never returns a record older than the version stored in the given account. That version is the
-// newest that any of the provider's gates has seen. An older record could still list a key that the owner has since removed.
+// GetAtLeastStoredVersion is like Get, but never returns a record older than the version stored in the given account. That
+// version is the newest that any of the provider's gates has seen. An older record could still list a key that the owner has
+// since removed.
 func (ps *Resolver) GetAtLeastStoredVersion(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
 	p := ps.Get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(a) }
@@ -341,8 +342,8 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 	return p
 }
 
-// ResolveForBackgroundScan looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
-// does not write an unchanged record to the store, and does not add the record to the cache that requests use.
+// ResolveForBackgroundScan looks up a record for a store walk over all customers, and first waits for the rate limit that all
+// walks share. It does not write an unchanged record to the store, and does not add the record to the cache that requests use.
 func (ps *Resolver) ResolveForBackgroundScan(ctx context.Context, id registry.ID) *ResolvedRecord {
 	select {
 	case <-ps.turns:

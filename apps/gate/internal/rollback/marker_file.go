@@ -41,8 +41,8 @@ type MarkerFile struct {
 	LastWrite int64
 }
 
-// UnknownLastWriteTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any restore
-// or migration is treated as later than the write.
+// UnknownLastWriteTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any
+// restore or migration is treated as later than the write.
 const UnknownLastWriteTime = 1
 
 // markerSuffix is appended to the journal's path to give the marker file's path.

@@ -320,8 +320,8 @@ func (r *Grant) Ended() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
 }
 
-// SignedGrantAndReceipts holds the signed grant, its first receipt and its final receipt. They are in a separate row, because data requests
-// do not need them.
+// SignedGrantAndReceipts holds the signed grant, its first receipt and its final receipt. They are in a separate row, because
+// data requests do not need them.
 type SignedGrantAndReceipts struct{ Grant, Granted, Ended string }
 
 // Identity is the gate's issuer URL and signing key, as listed in the provider's registry record.
@@ -375,9 +375,9 @@ func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
 	return all
 }
 
-// MergeStrandsIntoOneFolder merges the disclosed strands of all the holder's folders into one Folder without a path. The result is used to
-// check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's record lists
-// one of these strands.
+// MergeStrandsIntoOneFolder merges the disclosed strands of all the holder's folders into one Folder without a path. The result
+// is used to check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's
+// record lists one of these strands.
 func (t *Txn) MergeStrandsIntoOneFolder(holder registry.ID) (all Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {

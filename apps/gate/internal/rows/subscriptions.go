@@ -59,8 +59,8 @@ func (t *Txn) RecordFileChange(at FileLocation) {
 	}
 }
 
-// RecordFileChange calls Txn.RecordFileChange in its own transaction. It is used for files at an upstream. The file has already changed
-// there, so the change must be recorded even if ctx is cancelled.
+// RecordFileChange calls Txn.RecordFileChange in its own transaction. It is used for files at an upstream. The file has already
+// changed there, so the change must be recorded even if ctx is cancelled.
 func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()

@@ -25,8 +25,8 @@ type TransferMonitor struct {
 	unchecked                int64 // bytes transferred since the last check
 }
 
-// SetAccessChecks starts monitoring. The "ended" function is the cheap per-chunk check, and may be nil. The "allowed" function is the full
-// access check, which runs once a second.
+// SetAccessChecks starts monitoring. The "ended" function is the cheap per-chunk check, and may be nil. The "allowed" function is
+// the full access check, which runs once a second.
 func (w *TransferMonitor) SetAccessChecks(ended, allowed func() error) {
 	now := time.Now()
 	*w = TransferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}

@@ -25,7 +25,8 @@ const (
 // SIGHUPReloadAnnotation is the annotation of a server command that reloads on SIGHUP instead of exiting.
 const SIGHUPReloadAnnotation = "reloads"
 
-// YesFlagHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
+// YesFlagHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the
+// flag's help.
 const YesFlagHelpAnnotation = "yes"
 
 // MayPrompt reports whether c's EffectAnnotation allows it to prompt.

@@ -19,8 +19,8 @@ func AnnotateUnencryptedSecrets(c *cobra.Command, advice string) {
 	annotate(c, UnencryptedSecretsAnnotation, advice)
 }
 
-// RejectIneffectivePassphrase rejects --passphrase-file for a command marked with AnnotateUnencryptedSecrets. The root command calls it before
-// reading environment variables.
+// RejectIneffectivePassphrase rejects --passphrase-file for a command marked with AnnotateUnencryptedSecrets. The root command
+// calls it before reading environment variables.
 func RejectIneffectivePassphrase(c *cobra.Command) error {
 	if advice := c.Annotations[UnencryptedSecretsAnnotation]; advice != "" && c.Flags().Changed("passphrase-file") {
 		return program.UnusedPassphraseError(c, advice)

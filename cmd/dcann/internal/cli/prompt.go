@@ -54,8 +54,8 @@ func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
 	return p.ConfirmIfInteractive(ctx)
 }
 
-// ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrPromptDeclined if the user answers no. Without a terminal, or
-// with --yes, it returns nil.
+// ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrPromptDeclined if the user answers no. Without a
+// terminal, or with --yes, it returns nil.
 func (p *Prompt) ConfirmIfInteractive(ctx context.Context) error {
 	if !p.Interactive() {
 		return nil

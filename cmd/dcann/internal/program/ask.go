@@ -38,8 +38,8 @@ func unlessDone[T any](ctx context.Context, read func() (T, error)) (none T, _ e
 	}
 }
 
-// AskYesNo prompts until the user answers yes or no. There is no default, because an empty line may be left over from pasted text. End
-// of input and an interrupt are errors.
+// AskYesNo prompts until the user answers yes or no. There is no default, because an empty line may be left over from pasted
+// text. End of input and an interrupt are errors.
 func (s *Session) AskYesNo(ctx context.Context, question string) (yes bool, err error) {
 	if s.answers == nil {
 		s.answers = bufio.NewScanner(s.Stdin)

@@ -79,8 +79,8 @@ func (s *Session) AwaitZoneRefresh(ctx context.Context) error {
 	return refresh.wait(ctx)
 }
 
-// CachedZoneFollower starts a refresh like StartZoneRefresh, and returns a follower loaded with the wallet directory's cached zone, or
-// nil if there is none. The cached zone may be out of date: use it to route reads, never to verify the responses.
+// CachedZoneFollower starts a refresh like StartZoneRefresh, and returns a follower loaded with the wallet directory's cached
+// zone, or nil if there is none. The cached zone may be out of date: use it to route reads, never to verify the responses.
 func (s *Session) CachedZoneFollower() *federation.Follower {
 	refresh, err := s.beginZone()
 	if err != nil || refresh.follower.Load() != nil || refresh.follower.Zone() == nil {

@@ -30,8 +30,8 @@ type CheckResult struct {
 	Settings []EffectiveSetting `json:"settings,omitempty"` // empty if there are problems, since reading may have stopped early
 }
 
-// CheckConfigFile validates a configuration file for the kind of server that recognises most of the file's settings. On a tie, the first
-// kind wins.
+// CheckConfigFile validates a configuration file for the kind of server that recognises most of the file's settings. On a tie,
+// the first kind wins.
 func CheckConfigFile(a *program.Session, kinds []Kind, path string) CheckResult {
 	result := CheckResult{File: path}
 	values, err := readFile(path)

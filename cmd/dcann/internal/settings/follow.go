@@ -17,8 +17,8 @@ func (s *FollowedCountries) AddFlag(f *pflag.FlagSet) {
 		"`countries` whose logs to follow, such as de,fr, or all: changes apply within seconds, and unchanged records stay cached for a day")
 }
 
-// IncludesAll reports whether the flag is "all". That selects every country in the root zone or the trust file, including countries added
-// later.
+// IncludesAll reports whether the flag is "all". That selects every country in the root zone or the trust file, including
+// countries added later.
 func (s *FollowedCountries) IncludesAll() bool { return slices.Contains(s.codes, "all") }
 
 // Countries returns the value of resolver.Options.Follow.

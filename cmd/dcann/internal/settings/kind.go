@@ -76,8 +76,8 @@ type Role interface {
 	Open(context.Context, *Env) (*server.Parts, error)
 }
 
-// StandaloneServer is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method fills
-// in the Settings.
+// StandaloneServer is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method
+// fills in the Settings.
 type StandaloneServer interface {
 	Reader
 	Open(context.Context, *Settings, *server.Process) (server.Server, error)

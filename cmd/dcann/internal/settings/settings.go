@@ -107,8 +107,8 @@ func IsClientSetting(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlagNames(), name)
 }
 
-// AddFlagsToSubcommand adds the named server flags to c, a subcommand of the server's command. After ApplyEnvAndConfigFile, the returned Settings hold
-// the values that the server would have with the same environment and file.
+// AddFlagsToSubcommand adds the named server flags to c, a subcommand of the server's command. After ApplyEnvAndConfigFile, the
+// returned Settings hold the values that the server would have with the same environment and file.
 func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range names {
@@ -139,7 +139,8 @@ func (s *Settings) RequireNonEmpty(names ...string) error {
 	return nil
 }
 
-// read calls ApplyEnvAndConfigFile, and validates the settings. It does not open the files that they name. The error is a usage error.
+// read calls ApplyEnvAndConfigFile, and validates the settings. It does not open the files that they name. The error is a usage
+// error.
 func (s *Settings) read() (err error) {
 	k := s.kind
 	if format := s.Flags.Lookup("log-format"); k.LogFormatFromOutput && !format.Changed && s.Session.Output == "json" {

@@ -16,8 +16,8 @@ type EffectiveSetting struct {
 	From  string `json:"from"` // "file", "default", or the name of a variable
 }
 
-// inForce lists the non-empty settings and their sources, after ApplyEnvAndConfigFile has run. Pass the same environment and file values that
-// Configure read.
+// inForce lists the non-empty settings and their sources, after ApplyEnvAndConfigFile has run. Pass the same environment and file
+// values that Configure read.
 func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []EffectiveSetting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// YAMLMapping is a setting whose value is a YAML mapping, given in a file, a flag or an environment variable. It may contain secrets, so
-// it must never appear in a message.
+// YAMLMapping is a setting whose value is a YAML mapping, given in a file, a flag or an environment variable. It may contain
+// secrets, so it must never appear in a message.
 type YAMLMapping struct {
 	text string
 	node *yaml.Node

@@ -8,8 +8,8 @@ import (
 // SlowThreshold is the duration above which a disk write or a signing operation is considered slow.
 const SlowThreshold = time.Second
 
-// SlowStreakTracker tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so a machine
-// that is merely busy does not look unhealthy.
+// SlowStreakTracker tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so
+// a machine that is merely busy does not look unhealthy.
 //
 // It is safe for concurrent use, but times one operation at a time. The zero value is ready to use.
 type SlowStreakTracker struct {
@@ -43,7 +43,8 @@ func (l *SlowStreakTracker) record(took time.Duration) {
 	l.streak += min(took, 6*SlowThreshold)
 }
 
-// SlowStreakDuration returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they are fast.
+// SlowStreakDuration returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they
+// are fast.
 func (l *SlowStreakTracker) SlowStreakDuration() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -177,7 +177,8 @@ func (s *StorageCheck) CheckRoomForSnapshot(dir string, size uint64) error {
 	return err
 }
 
-// LastSnapshotSpaceError returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than refusalLasts.
+// LastSnapshotSpaceError returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than
+// refusalLasts.
 func (s *StorageCheck) LastSnapshotSpaceError() error {
 	refusal := s.refusal.Load()
 	if refusal == nil || time.Since(refusal.at) >= refusalLasts {

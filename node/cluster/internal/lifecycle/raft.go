@@ -59,8 +59,8 @@ func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	return r.ReloadConfig(config)
 }
 
-// IsRejectedBeforeAppend reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
-// After any other error, the outcome is unknown.
+// IsRejectedBeforeAppend reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never
+// will be. After any other error, the outcome is unknown.
 func IsRejectedBeforeAppend(err error) bool {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout),

@@ -11,7 +11,8 @@ type Stopwatch struct {
 	elapsed time.Duration
 }
 
-// UpdateElapsed returns the time since the first call of UpdateElapsed. Each interval between two calls adds at most maxGap to that time.
+// UpdateElapsed returns the time since the first call of UpdateElapsed. Each interval between two calls adds at most maxGap to
+// that time.
 func (s *Stopwatch) UpdateElapsed(now time.Time, maxGap time.Duration) time.Duration {
 	if s.Running() {
 		s.elapsed += min(now.Sub(s.lastLap), maxGap)

@@ -54,8 +54,8 @@ func (c *StateComparer) sendCheck(ctx context.Context, request ComparisonRequest
 	return result, err
 }
 
-// HandleComparisonRequest runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
-// members' hashes at that entry's index.
+// HandleComparisonRequest runs a check on the leader. It appends a tick, which is an entry without a client's command, and
+// compares the members' hashes at that entry's index.
 func (c *StateComparer) HandleComparisonRequest(ctx context.Context, request ComparisonRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
 		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// RaftLogSizeFactorWhileSendingSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower. After the
-// snapshot, the follower needs the entries that follow it. If they were truncated meanwhile, the follower would need another
-// snapshot.
+// RaftLogSizeFactorWhileSendingSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower.
+// After the snapshot, the follower needs the entries that follow it. If they were truncated meanwhile, the follower would need
+// another snapshot.
 const RaftLogSizeFactorWhileSendingSnapshot = 8
 
 // maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
@@ -165,8 +165,8 @@ func (c *Compactor) Run() {
 	})
 }
 
-// ShrinkRaftLogFile rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far over its
-// limit. It does nothing if the copy would leave less than MinFree on the disk.
+// ShrinkRaftLogFile rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far
+// over its limit. It does nothing if the copy would leave less than MinFree on the disk.
 func (c *Compactor) ShrinkRaftLogFile() error {
 	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.SizeBytes()) {
 		return nil

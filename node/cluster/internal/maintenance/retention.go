@@ -9,8 +9,8 @@ import (
 // receiver needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
 //
 // Only the sender knows of a transfer, and leadership may change before the transfer ends. So each node reports its
-// LowestIndexNeededLocally to the leader, and the leader's replies pass the lowest index on to all nodes (RecordIndexNeededByPeer). An index of 0
-// means that no entries are needed. RaftLogRetention is safe for concurrent use.
+// LowestIndexNeededLocally to the leader, and the leader's replies pass the lowest index on to all nodes
+// (RecordIndexNeededByPeer). An index of 0 means that no entries are needed. RaftLogRetention is safe for concurrent use.
 type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
 	Applied         func() uint64            // returns this node's applied index
@@ -106,7 +106,8 @@ func (r *RaftLogRetention) RecordIndexNeededByPeer(from string, index uint64) {
 	r.peerIndexes[from] = peerIndex{index, time.Now()}
 }
 
-// LowestIndexNeededInCluster returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there is none.
+// LowestIndexNeededInCluster returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there
+// is none.
 func (r *RaftLogRetention) LowestIndexNeededInCluster() uint64 {
 	index := r.LowestIndexNeededLocally()
 

@@ -208,8 +208,8 @@ func (s *Scrubber) isQueued(index uint64) bool {
 	return oldest != 0 && oldest <= index
 }
 
-// OldestUnscrubbedErasureAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
-// unknown or in the future, its age is measured from when this process first saw it.
+// OldestUnscrubbedErasureAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the
+// erasure's time is unknown or in the future, its age is measured from when this process first saw it.
 func (s *Scrubber) OldestUnscrubbedErasureAge() time.Duration {
 	clean := s.isClean()
 	index, at, _ := s.State.OldestQueuedErasure() // on error, the time is 0, which means unknown

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. process is the ID of the
-// calling process, which tells apart two processes that use the same node name.
+// ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. process is the
+// ID of the calling process, which tells apart two processes that use the same node name.
 //
 // Admit first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
 // acknowledged before it lost them. The autopilot promotes it again when it has caught up.

@@ -39,8 +39,8 @@ func (s *OwnMembership) RefreshSoleVoterStatus(hasLed bool) {
 // IsRemoved reports whether this node is no longer a member.
 func (s *OwnMembership) IsRemoved() bool { return s.removed.Load() }
 
-// RefreshRemovalStatus recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
-// own committed configuration excludes it.
+// RefreshRemovalStatus recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader
+// and its own committed configuration excludes it.
 func (s *OwnMembership) RefreshRemovalStatus() {
 	if s.reportedRemoved.Load() {
 		s.removed.Store(true)

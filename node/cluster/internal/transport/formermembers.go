@@ -32,8 +32,8 @@ type FormerMemberFilter struct {
 	logged map[string]bool // former members that were already logged
 }
 
-// RejectIfForbidden rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's term. The
-// former members would adopt that term, and could then win an election in a later one.
+// RejectIfForbidden rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's
+// term. The former members would adopt that term, and could then win an election in a later one.
 func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {

@@ -55,7 +55,7 @@ func (c *client) SubmitAll(count int, operation func(i int) []byte) error {
 // submitBatch resends a batch until the node has accepted all its lines. It retries for up to a minute.
 func (c *client) submitBatch(body []byte) error {
 	refused := errors.New("an operation was refused")
-	policy := retry.Policy{For: time.Minute, First: 250 * time.Millisecond, If: retry.ErrorMatcher(refused)}
+	policy := retry.Policy{For: time.Minute, First: 250 * time.Millisecond, If: retry.IfErrorIs(refused)}
 	return retry.Run(context.Background(), policy, func() error {
 		answer, err := c.post(wire.PathBatch, wire.TypeNDJSON, body)
 		if refusal := firstRefusal(answer); err == nil && refusal != nil {

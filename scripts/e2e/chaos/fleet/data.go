@@ -35,7 +35,8 @@ func (n *Node) SaveDataForRollback() error {
 	})
 }
 
-// RollBackData kills the node and replaces its data with the copy that SaveDataForRollback made. The caller has to start the node again.
+// RollBackData kills the node and replaces its data with the copy that SaveDataForRollback made. The caller has to start the node
+// again.
 func (n *Node) RollBackData() error {
 	return n.whileStopped(func() error {
 		if _, err := os.Stat(n.savedDir()); err != nil {

@@ -253,7 +253,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 	if err != nil {
 		return nil, cmp.Or(c.Accounts.Close(), err)
 	}
-	handler.Refresh(ctx) // refresh at once, so that a healthy start logs no warning
+	handler.RefreshRecordAndMetadata(ctx) // refresh at once, so that a healthy start logs no warning
 
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathRelease, adminrpc.JSONHandler(func(call *http.Request) ([]attestor.AccountLink, error) {

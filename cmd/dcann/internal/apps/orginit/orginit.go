@@ -172,8 +172,8 @@ func CreateKeyIfMissing(path string) error {
 	return wallet.CreateKey(path, key)
 }
 
-// CreateBackupKeyIfRequired creates the age key for an organisation's backups, unless it exists, and returns its public key. It returns "" if
-// the country does not require encrypted backups. If id is empty, the registry's country applies.
+// CreateBackupKeyIfRequired creates the age key for an organisation's backups, unless it exists, and returns its public key. It
+// returns "" if the country does not require encrypted backups. If id is empty, the registry's country applies.
 func (d Dir) CreateBackupKeyIfRequired(ctx context.Context, id registry.ID) (recipient string, _ error) {
 	country, err := d.Country(ctx, id)
 	if err != nil || !backups.NeedsEncryption(country) {

@@ -108,8 +108,8 @@ func OpenRowStore(ctx context.Context, store, path string) (storage.Rows, error)
 	return rows, nil
 }
 
-// ClassifyRemoteStoreError classifies a failure to open a store on another server. A malformed setting is a usage error. Anything else is
-// Unavailable, so that a service manager retries: the other server may still be starting.
+// ClassifyRemoteStoreError classifies a failure to open a store on another server. A malformed setting is a usage error. Anything
+// else is Unavailable, so that a service manager retries: the other server may still be starting.
 func ClassifyRemoteStoreError(flag string, err error) error {
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
 		return errtag.Usagef("%s: %v", flag, err)

@@ -23,8 +23,8 @@ func (p *Prover) watchTrust(path string, nodes trustfile.NodeURLsFunc) bool {
 	return p.reloaded != nil
 }
 
-// PrepareNextListPass prepares p for another pass over a list. It warns once if the trust file has become unusable.
-func (p *Prover) PrepareNextListPass() {
+// ResetForNextRound prepares p for another pass over a list. It warns once if the trust file has become unusable.
+func (p *Prover) ResetForNextRound() {
 	p.CheckpointWaits.Clear()
 	if p.reloaded == nil {
 		return

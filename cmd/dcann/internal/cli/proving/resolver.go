@@ -161,7 +161,7 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
-	policy := retry.Policy{For: limit, First: retryPause, If: retry.ErrorMatcher(resolver.Unreachable)}
+	policy := retry.Policy{For: limit, First: retryPause, If: retry.IfErrorIs(resolver.Unreachable)}
 	r, err := retry.Do(ctx, policy, func() (*resolver.Result, error) {
 		late.Store(false)
 		return p.Resolver.Find(ctx, string(id), q)

@@ -98,8 +98,8 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 	return t, nil
 }
 
-// FetchZoneAndCheckpointSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
-// country, and returns program.ErrNoZone if no zone is configured.
+// FetchZoneAndCheckpointSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone
+// has suspended the country, and returns program.ErrNoZone if no zone is configured.
 func FetchZoneAndCheckpointSigners(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
 	f, err := s.FollowZone(ctx)
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 
 var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
 
-// VerifyRegistryCheckpoint verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is on the
-// command line.
+// VerifyRegistryCheckpoint verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is
+// on the command line.
 func VerifyRegistryCheckpoint(ctx context.Context, s *program.Session, c *client.Client) error {
 	if !s.IsFlagOnCommandLine("trust") {
 		return nil
@@ -39,8 +39,8 @@ func VerifyRegistryCheckpoint(ctx context.Context, s *program.Session, c *client
 	return nil
 }
 
-// VerifyRegistryCheckpointIfAvailable is like VerifyRegistryCheckpoint, but only warns if the registry returns no checkpoint. It is for commands that also
-// work without the registry.
+// VerifyRegistryCheckpointIfAvailable is like VerifyRegistryCheckpoint, but only warns if the registry returns no checkpoint. It
+// is for commands that also work without the registry.
 func VerifyRegistryCheckpointIfAvailable(ctx context.Context, s *program.Session, c *client.Client) error {
 	err := VerifyRegistryCheckpoint(ctx, s, c)
 	if errors.Is(err, registryUnchecked) && ctx.Err() == nil {
@@ -86,8 +86,8 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 	return recordOf(r), nil
 }
 
-// VerifyHistoryHead verifies that history ends with the operation that the log proves to be the newest. It does nothing unless --trust
-// is on the command line.
+// VerifyHistoryHead verifies that history ends with the operation that the log proves to be the newest. It does nothing unless
+// --trust is on the command line.
 func VerifyHistoryHead(ctx context.Context, s *program.Session, history *registry.Replay) error {
 	if !s.IsFlagOnCommandLine("trust") {
 		return nil

@@ -66,8 +66,8 @@ the user dcann, that is the default instead.`,
 	return c
 }
 
-// PrintSystemdUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT cannot
-// corrupt a unit file.
+// PrintSystemdUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT
+// cannot corrupt a unit file.
 func PrintSystemdUnit(a *program.Session, u settings.Unit) error {
 	if a.Output != "json" || !a.IsFlagOnCommandLine("output") {
 		return u.Write(a.Stdout)

@@ -111,8 +111,8 @@ func (c *Change) DraftAndSubmit(ctx context.Context, next DraftFunc) (wallet.Let
 	return SignAndSubmit(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
 }
 
-// PreviewAndConfirm shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the registry will
-// reject it.
+// PreviewAndConfirm shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the
+// registry will reject it.
 func (c *Change) PreviewAndConfirm(ctx context.Context, at Context, d *wallet.Draft) error {
 	record := at.Inventory.History.InForce()
 	if d.Act != registry.Recover && !record.Entitled(at.Key.Public().Multikey()) {

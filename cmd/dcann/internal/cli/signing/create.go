@@ -74,9 +74,9 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 // YesFlagHelpForNewStrand is the help of --yes for a command that adds a strand.
 const YesFlagHelpForNewStrand = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
-// CheckProviderIsRegistered rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
-// With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect to the
-// provider's country.
+// CheckProviderIsRegistered rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped
+// provider. With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect
+// to the provider's country.
 func (p *Prompt) CheckProviderIsRegistered(ctx context.Context, at Context, id registry.ID) error {
 	var problem string
 	r, err := at.Record(ctx, id)

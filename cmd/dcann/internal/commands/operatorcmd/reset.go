@@ -89,7 +89,7 @@ func runReset(a *program.Session, config node.Config) error {
 func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
 	op, err := from.client(a, c)
 	if err == nil {
-		err = retry.Run(c.Context(), a.RetryPolicy(retry.ErrorMatcher(registry.Unavailable)), func() error {
+		err = retry.Run(c.Context(), a.RetryPolicy(retry.IfErrorIs(registry.Unavailable)), func() error {
 			o, err := op.overview(c.Context())
 			hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
 			if err == nil && (!hasData || o.Leader == "" || o.Removed) {

@@ -86,7 +86,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	case err == nil:
 		defer p.Resolver.Close()
 		env.Feed = p.Resolver
-		env.NextRound = p.PrepareNextListPass
+		env.NextRound = p.ResetForNextRound
 		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
 			return answersOf(ctx, r.Items, p.NewListResolverWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}

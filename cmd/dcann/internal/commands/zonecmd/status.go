@@ -125,7 +125,7 @@ func inspect(ctx context.Context, s *program.Session, zone *federation.Follower)
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			f, err := retry.Do(ctx, s.RetryPolicy(retry.ErrorMatcher(resolver.Unreachable)), func() (finding, error) {
+			f, err := retry.Do(ctx, s.RetryPolicy(retry.IfErrorIs(resolver.Unreachable)), func() (finding, error) {
 				p, followed, err := r.Inspect(ctx, c.Code)
 				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
