@@ -47,7 +47,7 @@ type Config struct {
 	OnLogin  func(result string) // called after each login with "attested" or the failure reason
 }
 
-// Attestor is an http.Handler for the paths in package attest. It responds with status 503 until Refresh has succeeded.
+// Attestor is an http.Handler for the paths in package attest. It responds with status 503 until it is ready.
 type Attestor struct {
 	Config
 	mux     *http.ServeMux
@@ -57,7 +57,7 @@ type Attestor struct {
 	state   atomic.Pointer[state]
 }
 
-// state is the result of the last Refresh. It is immutable.
+// state is the result of the last RefreshRecordAndMetadata. It is immutable.
 type state struct {
 	origin   string // the origin of the accredited domain
 	login    *login
@@ -139,7 +139,7 @@ func (a *Attestor) RefreshRecordAndMetadata(ctx context.Context) {
 	a.state.Store(&next)
 }
 
-// Run periodically calls Refresh and deletes expired codes and account links, until ctx is done.
+// Run periodically calls RefreshRecordAndMetadata and deletes expired codes and account links, until ctx is done.
 func (a *Attestor) Run(ctx context.Context) {
 	for swept := (time.Time{}); ; {
 		a.RefreshRecordAndMetadata(ctx)
