@@ -103,9 +103,9 @@ func (c *Coalition) PollAndPublish(ctx context.Context) error {
 }
 
 // PublishTableNow publishes the next table now, even if its period has not ended. If some answers cannot be read or a gate has
-// too many members, it fails with kind Unavailable, unless the partial flag is set. It fails with kind Conflict if the current
+// too many members, it fails with kind Unavailable, unless allowPartial is set. It fails with kind Conflict if the current
 // period already has a table.
-func (c *Coalition) PublishTableNow(ctx context.Context, partial bool) (count *TallyResult, _ error) {
+func (c *Coalition) PublishTableNow(ctx context.Context, allowPartial bool) (tally *TallyResult, _ error) {
 	err := c.exclusively(ctx, func() error {
 		prepareErr := c.prepare(ctx)
 		loadErr := c.load(ctx)
@@ -124,10 +124,10 @@ func (c *Coalition) PublishTableNow(ctx context.Context, partial bool) (count *T
 		if err != nil {
 			return err
 		}
-		count, err = c.publish(ctx, period, n, omissions{away: partial, crowded: partial})
+		tally, err = c.publish(ctx, period, n, omissions{away: allowPartial, crowded: allowPartial})
 		return err
 	})
-	return count, err
+	return tally, err
 }
 
 // next returns the period to publish next. That period always starts after the last published one, even if the clock is wrong or

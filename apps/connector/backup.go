@@ -118,7 +118,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 // Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run again.
 // Login keys are not restored, because the backup may hold keys that have since leaked and been replaced. The connector generates
 // new ones.
-func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo, error) {
+func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows) (BackupInfo, error) {
 	var format []byte
 	waiting := map[string][]byte{}
 	write := func(t storage.Tx) error {
@@ -134,7 +134,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo
 	b, err := readBackup(backup, func(key string, value []byte) error {
 		if key == keyFormat {
 			format = value
-			return prepareRestore(ctx, to)
+			return prepareRestore(ctx, emptyStore)
 		}
 		if login.RowHoldsLoginKeys(key) { // older backups contain login keys
 			return nil
@@ -143,13 +143,13 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo
 		if len(waiting) < batch {
 			return nil
 		}
-		return to.Update(ctx, write)
+		return emptyStore.Update(ctx, write)
 	})
 	if err != nil {
 		return b, err
 	}
 
-	return b, to.Update(ctx, func(t storage.Tx) error {
+	return b, emptyStore.Update(ctx, func(t storage.Tx) error {
 		writeErr := write(t)
 		formatErr := t.Put(keyFormat, format)
 		timelineErr := new(timelineRow).begin(t)

@@ -173,12 +173,12 @@ func (c *Connector) Close() {
 }
 
 // Check validates the settings as Open would. It does no I/O.
-func (s Settings) Check(id registry.ID) error {
+func (s Settings) Check(companyID registry.ID) error {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
 		return err
 	}
-	c, err := assemble(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
+	c, err := assemble(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: companyID, KeyID: "check", Key: key},
 		Rows: storage.NopStore{}, Resolver: new(resolver.Resolver)})
 	if err == nil {
 		c.Close()

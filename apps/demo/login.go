@@ -25,17 +25,17 @@ type madeUpLogin struct {
 }
 
 // ServeFakeIdentityProvider serves a fake OpenID Connect provider until ctx is done, and returns its issuer URL.
-func ServeFakeIdentityProvider(ctx context.Context, address string) (string, error) {
+func ServeFakeIdentityProvider(ctx context.Context, listenAddress string) (string, error) {
 	public, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return "", err
 	}
-	listener, err := httpservice.ListenTCP(address)
+	listener, err := httpservice.ListenTCP(listenAddress)
 	if err != nil {
 		return "", err
 	}
 
-	host, _, _ := net.SplitHostPort(address)
+	host, _, _ := net.SplitHostPort(listenAddress)
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
 	l := madeUpLogin{"http://" + net.JoinHostPort(host, port), key}
 

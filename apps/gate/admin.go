@@ -41,19 +41,19 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 	return g.folders.Each(ctx, filter, fn)
 }
 
-// AddFolder assigns a folder to a passport, under the given id. The provider chooses the folder, for example an account's
+// AddFolder assigns a folder to a passport, under the given strandID. The provider chooses the folder, for example an account's
 // directory at the upstream. If the folder's name is not a valid strand path, such as anna@example.org, the strand gets a random
 // path that is mapped to the folder. AddFolder is idempotent. A new assignment fails unless the registry proves that the passport
 // is active.
-func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder string) (MappedFolder, error) {
+func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
 	if err := rows.ReadOnlyMode(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err
 	}
-	if err := g.folders.RequireActivePassport(ctx, passport, folder); err != nil {
+	if err := g.folders.RequireActivePassport(ctx, passport, folderName); err != nil {
 		return MappedFolder{}, err
 	}
 
-	p, err := g.folders.Assign(ctx, passport, id, folder)
+	p, err := g.folders.Assign(ctx, passport, strandID, folderName)
 	if err != nil || g.config.Upstream == nil {
 		return p, err
 	}
@@ -96,9 +96,11 @@ func (g *Gate) SetCustomerBlocked(ctx context.Context, passport registry.ID, blo
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
-// RemoveFile removes a file permanently, including its versions in the trash. The route argument is the folder's path and the
+// RemoveFile removes a file permanently, including its versions in the trash. The filePath argument is the folder's path and the
 // file's name, joined by "/".
-func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.Remove(ctx, route) }
+func (g *Gate) RemoveFile(ctx context.Context, filePath string) error {
+	return g.files.Remove(ctx, filePath)
+}
 
 // RotateTokenSecret replaces the secret that protects access tokens, for example after the store has leaked. It takes about a second.
 // When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
@@ -136,8 +138,8 @@ func (g *Gate) FindOrphanedData(ctx context.Context, passport registry.ID) ([]Or
 }
 
 // HasFolders reports whether a gate's store contains at least one folder. It changes nothing.
-func HasFolders(ctx context.Context, r storage.Rows) (found bool, _ error) {
-	return rows.NewStore(r).HasRows(ctx, rows.PrefixStrandFolder)
+func HasFolders(ctx context.Context, store storage.Rows) (found bool, _ error) {
+	return rows.NewStore(store).HasRows(ctx, rows.PrefixStrandFolder)
 }
 
 // RunMaintenance runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate

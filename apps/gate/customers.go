@@ -53,8 +53,8 @@ func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch
 
 // InvitationRedeemer returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the
 // invitation has not been redeemed.
-func (cs *Customers) InvitationRedeemer(ctx context.Context, id string) (registry.ID, error) {
-	return cs.invitations.Redeemer(ctx, id)
+func (cs *Customers) InvitationRedeemer(ctx context.Context, invitationID string) (registry.ID, error) {
+	return cs.invitations.Redeemer(ctx, invitationID)
 }
 
 // EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
@@ -63,8 +63,8 @@ func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) err
 }
 
 // CancelInvitation removes an open or expired invitation by its id.
-func (cs *Customers) CancelInvitation(ctx context.Context, id string) error {
-	return cs.invitations.Cancel(ctx, id)
+func (cs *Customers) CancelInvitation(ctx context.Context, invitationID string) error {
+	return cs.invitations.Cancel(ctx, invitationID)
 }
 
 // Each calls fn for each customer in passport order, and stops at the first error. It starts after the given passport, or at the

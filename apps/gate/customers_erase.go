@@ -40,7 +40,7 @@ type EraseResult struct {
 // customer.
 //
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
-func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
+func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (hadData bool, _ error) {
 	const search = true
 	done, err := cs.runErase(ctx, passport, search)
 	if err == nil && done.DeletionBlocked != nil {

@@ -35,18 +35,18 @@ const (
 // Call Gate.PromoteRestoredStore once the restored gate replaces the original.
 //
 // After a failure no gate starts on the store, and Restore can be repeated.
-func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (RestoreResult, error) {
-	return backup.Restore(ctx, from, to, blobs, o)
+func Restore(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (RestoreResult, error) {
+	return backup.Restore(ctx, backupFile, to, blobs, o)
 }
 
 // MigrateFromBackup is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the
-// backup. No writes are then lost, so holders get no warning of a loss. The path names the gate's revocation journal, which holds
+// backup. No writes are then lost, so holders get no warning of a loss. journalPath names the gate's revocation journal, which holds
 // the revocations made since the backup. The gate must start on the new stores with that same journal.
 //
 // MigrateFromBackup rejects a backup that was made while the gate was writable, that refers to another journal, or that is older
 // than the gate's last write.
-func MigrateFromBackup(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, path string) (RestoreResult, error) {
-	return backup.Migrate(ctx, from, to, blobs, path)
+func MigrateFromBackup(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs storage.Blobs, journalPath string) (RestoreResult, error) {
+	return backup.Migrate(ctx, backupFile, to, blobs, journalPath)
 }
 
 // ReadBackupProviderID reads a backup's header, and returns the provider whose gate made the backup.

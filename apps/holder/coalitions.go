@@ -42,10 +42,10 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 }
 
 // SubmitAnswer writes the holder's answer to the strand reserved for this coalition. After confirmation, it grants the coalition
-// access to that strand. If the grant already exists, only the answer changes. The provider and invitation arguments are as in
+// access to that strand. If the grant already exists, only the answer changes. The provider and invitationCode arguments are as in
 // Vaults.AddStrand.
 func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.CoalitionClient, a compare.Answer, provider registry.ID,
-	invitation string) (*Grant, error) {
+	invitationCode string) (*Grant, error) {
 	want := registry.Strand{ID: c.Questions.AnswerStrandID(c.ID), Provider: provider, Visibility: registry.Granted,
 		Class: c.Offer.Class}
 	old, missing := co.record.strand(want.ID)
@@ -53,7 +53,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.CoalitionClie
 
 	var err error
 	if missing != nil {
-		_, err = co.vaults.AddStrand(ctx, want, invitation)
+		_, err = co.vaults.AddStrand(ctx, want, invitationCode)
 	} else {
 		_, err = co.edits.Edit(ctx, want.ID, func(s *registry.Strand) { s.Class = want.Class })
 	}
@@ -112,7 +112,7 @@ func (co *Coalitions) usableGrant(ctx context.Context, c *compare.CoalitionClien
 
 // ReadAnswer returns the holder's answer, and whether the coalition may read it. The answer is nil if the holder has not answered
 // these questions.
-func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.CoalitionClient) (_ compare.Answer, counts bool, _ error) {
+func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.CoalitionClient) (_ compare.Answer, isShared bool, _ error) {
 	d, missing := co.record.strand(c.Questions.AnswerStrandID(c.ID))
 	if missing != nil {
 		return nil, false, nil
@@ -138,10 +138,10 @@ func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.CoalitionClient
 
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
-	counts = slices.ContainsFunc(grants,
+	isShared = slices.ContainsFunc(grants,
 		func(g *Grant) bool { return g.Status == vault.Live && c.IsGrantEligible(g.grant, co.device.now()) })
 	answer, _ := c.Questions.ParseAnswer(text) // nil if the file answers other questions
-	return answer, counts, err
+	return answer, isShared, err
 }
 
 // WithdrawAnswers revokes and deletes the holder's answers to a coalition. It does not contact the coalition, which may no

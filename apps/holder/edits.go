@@ -26,8 +26,8 @@ type StrandEditor struct {
 //
 // A grant keeps working if it covers all of the strand's new classes. A change of visibility ends the strand's open grants, but
 // the other strands of those grants stay open.
-func (ed *StrandEditor) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
-	d, err := ed.record.strand(name)
+func (ed *StrandEditor) Edit(ctx context.Context, strandID string, edit func(*registry.Strand)) (Strand, error) {
+	d, err := ed.record.strand(strandID)
 	if err != nil {
 		return Strand{}, err
 	}
@@ -43,7 +43,7 @@ func (ed *StrandEditor) Edit(ctx context.Context, name string, edit func(*regist
 	}
 
 	list, err := ed.vaults.update(ctx, func() (_ []registry.Strand, err error) {
-		if d, err = ed.record.strand(name); err != nil {
+		if d, err = ed.record.strand(strandID); err != nil {
 			return nil, err
 		}
 		edit(&d.Strand)
@@ -56,7 +56,7 @@ func (ed *StrandEditor) Edit(ctx context.Context, name string, edit func(*regist
 	grants, err := ed.grants.at(ctx, d.Strand.Provider)
 	if ed.grants.runsNoGate(d.Strand.Provider, err) {
 		if list[0].Digest != d.Digest {
-			ed.askToAccept(name)
+			ed.askToAccept(strandID)
 		}
 		return list[0], nil
 	}

@@ -55,8 +55,8 @@ func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
 }
 
 // FormatAge describes how long ago a copy was made, such as "3 days ago".
-func FormatAge(made, now time.Time) string {
-	switch days := int(now.Sub(made).Hours() / 24); {
+func FormatAge(madeAt, now time.Time) string {
+	switch days := int(now.Sub(madeAt).Hours() / 24); {
 	case days < 1:
 		return "less than a day ago"
 	case days == 1:

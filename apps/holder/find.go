@@ -18,16 +18,16 @@ import (
 // Find returns the grants that match the search words. Each word is a prefix of a grant ID, or a company's identifier or name. A
 // company matches all its grants that have not ended. If a company may have more grants at an unreachable vault, Find returns
 // both the grants and an error that names the vault.
-func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
+func (gr *Grants) Find(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
-	return find(all, unreached, words, (*Grant).toRevoke)
+	return find(all, unreached, searchWords, (*Grant).toRevoke)
 }
 
 // FindRevocable is like Find, but also matches grants whose revocation is unconfirmed, so that repeating a command
 // selects the same grants.
-func (gr *Grants) FindRevocable(ctx context.Context, words ...string) ([]*Grant, error) {
+func (gr *Grants) FindRevocable(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
-	return find(all, unreached, words, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
+	return find(all, unreached, searchWords, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
 }
 
 // expiryUnconfirmed reports whether a grant has expired according to the local clock only: its vault has not listed it,
@@ -37,16 +37,16 @@ func (gr *Grants) expiryUnconfirmed(g *Grant) bool {
 	return g.Status == string(grant.Expired) && g.held == lifecycle.Unknown && !timeKnown
 }
 
-// History is like Find, but includes a company's ended grants. Without words, it returns all grants. It also queries
+// History is like Find, but includes a company's ended grants. Without searchWords, it returns all grants. It also queries
 // the holder's former vaults, since another device may have issued grants there.
-func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error) {
-	return gr.historyAt(ctx, gr.record.providers(), words)
+func (gr *Grants) History(ctx context.Context, searchWords ...string) ([]*Grant, error) {
+	return gr.historyAt(ctx, gr.record.providers(), searchWords)
 }
 
 // HistoryFromAllVaults is like History, but also returns an error if the vault of a former strand does not respond. Callers that
 // total the holder's earnings need that error, because money earned through grants at such a vault is still owed.
-func (gr *Grants) HistoryFromAllVaults(ctx context.Context, words ...string) ([]*Grant, error) {
-	return gr.historyAt(ctx, gr.record.everyProvider(), words)
+func (gr *Grants) HistoryFromAllVaults(ctx context.Context, searchWords ...string) ([]*Grant, error) {
+	return gr.historyAt(ctx, gr.record.everyProvider(), searchWords)
 }
 
 func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words []string) ([]*Grant, error) {

@@ -42,12 +42,12 @@ const listingLife = 2 * time.Second
 // List returns the holder's grants, oldest first, from the vaults' listings and the wallet directory. The error reports
 // unreachable vaults, whose grants have the status Unknown. It is also non-nil if the registry could not supply the full list of
 // the holder's vaults.
-func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
+func (gr *Grants) List(ctx context.Context) (all []*Grant, unreachableErr error) {
 	if err := gr.store.open(); err != nil {
 		return nil, err
 	}
-	_, unreached = gr.mergeAll(ctx, gr.record.providers())
-	return gr.all(ctx), unreached
+	_, unreachableErr = gr.mergeAll(ctx, gr.record.providers())
+	return gr.all(ctx), unreachableErr
 }
 
 // mergeAll fetches the grants from these providers, and from any other vault where the store has a grant in force. The
@@ -232,15 +232,15 @@ const heldEnded = "ended"
 
 // RefreshCompanyStatus verifies the companies of grants that have not ended, and updates the status of a grant whose company
 // was suspended or sold. These lookups reveal the companies to the registry.
-func (gr *Grants) RefreshCompanyStatus(ctx context.Context, grants []*Grant) (failed error) {
+func (gr *Grants) RefreshCompanyStatus(ctx context.Context, grants []*Grant) (lookupErrs error) {
 	for _, g := range grants {
 		if !g.Ended() && !g.grant.Open() && !g.unreadable {
 			_, err := gr.parties.party(ctx, g.Grantee)
-			failed = errors.Join(failed, err)
+			lookupErrs = errors.Join(lookupErrs, err)
 			gr.assess(g)
 		}
 	}
-	return failed
+	return lookupErrs
 }
 
 // describe sets the status and the display fields of grants, and sorts them by issue time.

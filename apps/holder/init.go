@@ -15,11 +15,11 @@ import (
 
 var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet")
 
-// Init creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the "keep" callback.
+// Init creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the saveSheet callback.
 //
 // The recovery key exists only in memory. If Init is interrupted before the callback returns, that key is lost, but the wallet's
 // rotation key is on disk. The next Init then continues with the same passport, and gives it a new recovery key.
-func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error {
+func (dev *Device) Init(ctx context.Context, saveSheet func(sheet.Sheet) error) error {
 	if err := dev.mayInit(dev.Owner); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 	}
 
 	paper.Passport = dev.Owner.Passport
-	if err := keep(paper); err != nil {
+	if err := saveSheet(paper); err != nil {
 		return err
 	}
 	return dev.finish()

@@ -149,12 +149,12 @@ func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVaultOp
 }
 
 // Add verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
-func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at IdentityLinkVaultOptions) (*IdentityLink, error) {
+func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, storeAt IdentityLinkVaultOptions) (*IdentityLink, error) {
 	l := ls.verify(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
 	}
-	if err := ls.linksStrand(ctx, at); err != nil {
+	if err := ls.linksStrand(ctx, storeAt); err != nil {
 		return nil, err
 	}
 
@@ -181,25 +181,25 @@ func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at Ident
 }
 
 // ObtainFromAttestor lets the holder log in at an attestor, and stores the identity link that the attestor issues. The kind may
-// be empty if the attestor offers only one. The "open" callback receives the login URL, and "wait" is the timeout for the login.
-func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID, kind grant.LinkKind, at IdentityLinkVaultOptions, wait time.Duration,
-	open func(name, url string)) (*IdentityLink, error) {
-	p, err := ls.parties.party(ctx, id)
+// be empty if the attestor offers only one. The openLogin callback receives the login URL, and timeout limits the login.
+func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, attestorID registry.ID, kind grant.LinkKind,
+	storeAt IdentityLinkVaultOptions, timeout time.Duration, openLogin func(attestorName, url string)) (*IdentityLink, error) {
+	p, err := ls.parties.party(ctx, attestorID)
 	switch {
 	case err != nil:
 		return nil, err
 	case p.Unproved != nil:
 		return nil, p.Unproved
 	case !p.ActiveAttestor():
-		return nil, advice.NoAttestor.Wrap(grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor", id))
+		return nil, advice.NoAttestor.Wrap(grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor", attestorID))
 	}
 
-	transport, unreachable := ls.device.Transport(id)
+	transport, unreachable := ls.device.Transport(attestorID)
 	by, keyless := ls.record.signer(ls.record.keys.auth, registry.UseAuth)
 	if err := errors.Join(unreachable, keyless); err != nil {
 		return nil, err
 	}
-	attestor, err := attest.Discover(ctx, id, p.Record.Domain, transport)
+	attestor, err := attest.Discover(ctx, attestorID, p.Record.Domain, transport)
 	if err != nil {
 		return nil, err
 	}
@@ -211,40 +211,40 @@ func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID,
 		return nil, advice.LinkKindNeeded.Wrap(invalid("%s issues identity links of the kinds %v", p.Record.Name, attestor.Kinds))
 	}
 
-	if err := ls.linksStrand(ctx, at); err != nil { // check this first, so that the user does not log in for nothing
+	if err := ls.linksStrand(ctx, storeAt); err != nil { // check this first, so that the user does not log in for nothing
 		return nil, err
 	}
-	waiting, cancel := context.WithTimeoutCause(ctx, wait,
-		registry.Errorf(registry.Unavailable, "the login timed out after %s", wait))
+	waiting, cancel := context.WithTimeoutCause(ctx, timeout,
+		registry.Errorf(registry.Unavailable, "the login timed out after %s", timeout))
 	defer cancel()
-	a, err := attestor.LogInWithLocalBrowser(waiting, by, kind, func(url string) { open(p.Record.Name, url) })
+	a, err := attestor.LogInWithLocalBrowser(waiting, by, kind, func(url string) { openLogin(p.Record.Name, url) })
 	if err != nil {
 		return nil, err
 	}
 
-	if a.Iss != id || a.Kind != kind {
+	if a.Iss != attestorID || a.Kind != kind {
 		return nil, registry.Errorf(registry.Forbidden, "the identity link was not saved, "+
 			"because its kind or issuer is not the one you asked for: the attestor %s returned a %s link issued by %s",
 			p.Record.Name, a.Kind, a.Iss)
 	}
-	return ls.Add(ctx, a, at)
+	return ls.Add(ctx, a, storeAt)
 }
 
-// Remove deletes an identity link. The "word" argument is the link's name, or its kind if the holder has only one link of that
+// Remove deletes an identity link. The nameOrKind argument is the link's name, or its kind if the holder has only one link of that
 // kind.
-func (ls *IdentityLinks) Remove(ctx context.Context, word string) (*IdentityLink, error) {
+func (ls *IdentityLinks) Remove(ctx context.Context, nameOrKind string) (*IdentityLink, error) {
 	list, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	list = slices.DeleteFunc(list, func(l *IdentityLink) bool { return !l.is(word) })
+	list = slices.DeleteFunc(list, func(l *IdentityLink) bool { return !l.is(nameOrKind) })
 	switch {
 	case len(list) == 0:
-		return nil, errNoLink(word)
+		return nil, errNoLink(nameOrKind)
 	case len(list) > 1:
 		return nil, advice.NoLink.Wrap(invalid("you have %d identity links of the kind %s, "+
-			"so type the name (bciq…) of the one to remove", len(list), word))
+			"so type the name (bciq…) of the one to remove", len(list), nameOrKind))
 	}
 
 	s, path, err := ls.vaults.Session(ctx, LinksStrand)

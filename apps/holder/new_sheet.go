@@ -172,7 +172,7 @@ func checkActive(history *registry.Replay) error {
 
 // ReplaceLostSheet replaces the passport's recovery key with a new sheet's key, signing with this device's key. All other keys
 // stay. Anyone who has the lost sheet can undo the change within the recovery window.
-func (dev *Device) ReplaceLostSheet(ctx context.Context, next *PendingRecoverySheet) (*SheetReplacement, error) {
+func (dev *Device) ReplaceLostSheet(ctx context.Context, newSheet *PendingRecoverySheet) (*SheetReplacement, error) {
 	rec, err := dev.newRecord()
 	if err != nil {
 		return nil, err
@@ -180,18 +180,18 @@ func (dev *Device) ReplaceLostSheet(ctx context.Context, next *PendingRecoverySh
 	if err := rec.load(ctx); err != nil {
 		return nil, err
 	}
-	if err := next.open(rec); err != nil {
+	if err := newSheet.open(rec); err != nil {
 		return nil, err
 	}
 
 	err = rec.change(ctx, rec.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
-		return draftWithoutLostSheet(rec, history, next)
+		return draftWithoutLostSheet(rec, history, newSheet)
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	done, err := next.confirm(rec)
+	done, err := newSheet.confirm(rec)
 	if err != nil {
 		return nil, err
 	}

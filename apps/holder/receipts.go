@@ -52,7 +52,7 @@ type Receipts struct {
 // Check fetches, verifies and saves the receipts of grants. The result is valid even if there is an error. The error
 // reports unreachable vaults, and has the kind Unverifiable if a receipt is forged, is missing or breaks its hash
 // chain.
-func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out ReceiptReport, faults error) {
+func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (report ReceiptReport, errs error) {
 	var providers []registry.ID
 	for _, g := range grants {
 		if g.held != lifecycle.Unknown {
@@ -60,28 +60,28 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out ReceiptRepo
 		}
 	}
 	for _, provider := range unique(providers) {
-		faults = errors.Join(faults, rc.fetch(ctx, provider, grants))
+		errs = errors.Join(errs, rc.fetch(ctx, provider, grants))
 	}
 
 	for _, g := range grants {
-		faults = errors.Join(faults, rc.store.loadReceipts(g), rc.checkChain(g))
+		errs = errors.Join(errs, rc.store.loadReceipts(g), rc.checkChain(g))
 		for _, r := range g.receipts {
 			strands := g.Strands
 			if r.Path != "" {
 				strands = []string{rc.record.strandAt(g.Provider, r.Path)}
 			}
-			out.Receipts = append(out.Receipts,
+			report.Receipts = append(report.Receipts,
 				Receipt{time.Unix(r.Iat, 0).UTC(), r.Event, g.Name, r.Seq, g.Grantee, g.Company, strands, r.File, r.Text()})
 		}
 
 		if c := g.grant.Consideration; c != nil && c.Kind == "money" {
-			out.Owed = append(out.Owed, AmountOwed{g.Name, g.Company,
+			report.Owed = append(report.Owed, AmountOwed{g.Name, g.Company,
 				debts.AmountOwed(&g.grant.Content, g.receipts, rc.device.now()), c.Currency})
 		}
 	}
 
-	slices.SortStableFunc(out.Receipts, func(a, b Receipt) int { return a.Time.Compare(b.Time) })
-	return out, faults
+	slices.SortStableFunc(report.Receipts, func(a, b Receipt) int { return a.Time.Compare(b.Time) })
+	return report, errs
 }
 
 // fetch downloads a vault's receipts, and adds them to the given grants. It continues after an invalid receipt, and reports it in
@@ -167,7 +167,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 
 // Debts checks the receipts of the grants that promise a payment or a discount, and returns what is owed. As with
 // Check, the result is valid even if there is an error.
-func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Statement, faults error) {
+func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Statement, errs error) {
 	byVault := map[registry.ID][]*Grant{}
 	for _, g := range grants {
 		if g.grant.Consideration != nil {
@@ -178,7 +178,7 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 	var lines []debts.Line
 	for _, grants := range byVault {
 		_, err := rc.Check(ctx, grants)
-		faults = errors.Join(faults, err)
+		errs = errors.Join(errs, err)
 		for _, g := range grants {
 			line := debts.NewLine(g.Name, &g.grant.Content, g.receipts, rc.device.now())
 			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
@@ -187,5 +187,5 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 			lines = append(lines, line)
 		}
 	}
-	return debts.NewStatement(lines), faults
+	return debts.NewStatement(lines), errs
 }

@@ -284,14 +284,14 @@ func changes(inv *walletdir.StrandInventory, able []registry.EffectiveOperation)
 	return list
 }
 
-// ReviewGrants handles the grants that a removed key has signed. If ask is true, the holder decides for each grant whether to
+// ReviewGrants handles the grants that a removed key has signed. If askHolder is true, the holder decides for each grant whether to
 // reissue it with the same expiry, or to revoke it. Otherwise the grants stay disabled, since a thief may have signed any of
 // them. ReviewGrants returns the grants that have not ended.
-func (re *Recovery) ReviewGrants(ctx context.Context, ask bool) ([]*Grant, error) {
+func (re *Recovery) ReviewGrants(ctx context.Context, askHolder bool) ([]*Grant, error) {
 	all, unreached := re.grants.List(ctx)
 	var left []*Grant
 	for _, g := range all {
-		if g.Status == string(grant.KeyGone) && ask && re.CanReissue(g) {
+		if g.Status == string(grant.KeyGone) && askHolder && re.CanReissue(g) {
 			next, err := re.reviewOne(ctx, g)
 			if errors.Is(err, errOvertaken) {
 				re.device.say("WARNING: %v", err)

@@ -36,20 +36,20 @@ func (rv *GrantRevoker) awaitingVault() *GrantRevoker {
 
 // Revoke permanently ends a grant and all its successors. It also ends any predecessor that an interrupted renewal or
 // move has left in force. It returns the grants that have ended.
-func (rv *GrantRevoker) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+func (rv *GrantRevoker) Revoke(ctx context.Context, g *Grant) (ended []*Grant, errs error) {
 	rv = rv.awaitingVault()
-	ended, failed = rv.revokeChain(ctx, g)
+	ended, errs = rv.revokeChain(ctx, g)
 	for old := rv.store.byName[g.Replaces]; old != nil; old = rv.store.byName[old.Replaces] {
 		if !old.atGate() && !rv.store.renewing(old) {
 			continue
 		}
 		err := rv.revokeOne(ctx, rv.grants.describe(ctx, []*Grant{old})[0])
-		failed = errors.Join(failed, err)
+		errs = errors.Join(errs, err)
 		if err == nil {
 			ended = append(ended, old)
 		}
 	}
-	return ended, failed
+	return ended, errs
 }
 
 // revokeStrays revokes the grants in list that replace old, except the successor named in old's ending receipt.
@@ -234,11 +234,11 @@ func (rv *GrantRevoker) checkVaultKnowsHolder(ctx context.Context, g *Grant) err
 	return grant.Errorf(vault.Unavailable, "%s has none of your folders now, but they may be restored there with their grants", g.Vault)
 }
 
-// RevokeStrandGrants revokes the grants on the first current strand that matches pick, if any. Call it before removing the
+// RevokeStrandGrants revokes the grants on the first current strand that matches isStrand, if any. Call it before removing the
 // strand, because a recovery that restores the strand would otherwise reactivate its grants.
-func (rv *GrantRevoker) RevokeStrandGrants(ctx context.Context, pick func(registry.Disclosure) bool) error {
+func (rv *GrantRevoker) RevokeStrandGrants(ctx context.Context, isStrand func(registry.Disclosure) bool) error {
 	strands := rv.record.strands()
-	at := slices.IndexFunc(strands, pick)
+	at := slices.IndexFunc(strands, isStrand)
 	if at < 0 {
 		return nil
 	}
@@ -272,9 +272,9 @@ func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick fu
 
 // QueueUnfinishedRevocations records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it
 // next lists the vault's grants. QueueUnfinishedRevocations returns the affected grants that this wallet knows of.
-func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
+func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, isStrand func(registry.Disclosure) bool) (queued []*Grant) {
 	strands := rv.record.strands()
-	at := slices.IndexFunc(strands, pick)
+	at := slices.IndexFunc(strands, isStrand)
 	if at < 0 {
 		return nil
 	}
@@ -283,9 +283,9 @@ func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, pick fun
 		if g.names(strands[at].Strand) && (rv.store.toRevoke(g) || rv.grants.expiryUnconfirmed(g)) {
 			g.revoking = true
 			rv.store.keep(g)
-			left = append(left, g)
-			left = append(left, rv.grants.describe(ctx, rv.store.cancelRenewals(g))...)
+			queued = append(queued, g)
+			queued = append(queued, rv.grants.describe(ctx, rv.store.cancelRenewals(g))...)
 		}
 	}
-	return left
+	return queued
 }

@@ -25,9 +25,9 @@ type GrantReplacer struct {
 	consent     *GrantIssuer
 }
 
-// Renew replaces a grant with a successor that starts now, if the holder confirms. A life of 0 means the original
+// Renew replaces a grant with a successor that starts now, if the holder confirms. A lifetime of 0 means the original
 // grant's lifetime.
-func (su *GrantReplacer) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
+func (su *GrantReplacer) Renew(ctx context.Context, old *Grant, lifetime registry.Days) (*Grant, error) {
 	if old.end() != nil || old.Status == lifecycle.Dropped {
 		return nil, advice.NoGrant.Wrap(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
 			old.Name, old.Status))
@@ -49,12 +49,12 @@ func (su *GrantReplacer) Renew(ctx context.Context, old *Grant, life registry.Da
 	}
 
 	longest := su.firstLife(old)
-	if life > longest { // a longer lifetime could exceed what the company requested
+	if lifetime > longest { // a longer lifetime could exceed what the company requested
 		return nil, invalid("grant %s was given for %d days, and the grant that replaces it cannot be given for longer: "+
 			"you asked for %d days",
-			old.Name, longest, life)
+			old.Name, longest, lifetime)
 	}
-	c.Exp, _ = lifecycle.SuccessorExpiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
+	c.Exp, _ = lifecycle.SuccessorExpiry(&old.grant.Content, c.Iat, int64(cmp.Or(lifetime, longest))*day)
 	if c.Links, err = su.links.currentLinks(ctx, old); err != nil {
 		return nil, err
 	}

@@ -29,17 +29,17 @@ type Trash struct {
 	vaults *Vaults
 }
 
-// List returns the restorable files and folders of the named strand, oldest first. An empty name selects all strands.
-// List includes the strands' former vaults, and returns only names that start with prefix. The error reports
+// List returns the restorable files and folders of the named strand, oldest first. An empty strandID selects all strands.
+// List includes the strands' former vaults, and returns only names that start with namePrefix. The error reports
 // unreachable vaults.
-func (tr *Trash) List(ctx context.Context, name, prefix string) (list []TrashItem, unreached error) {
+func (tr *Trash) List(ctx context.Context, strandID, namePrefix string) (list []TrashItem, unreachableErr error) {
 	var providers []registry.ID
 	for _, d := range tr.record.known {
-		if name == "" || d.Strand.ID == name {
+		if strandID == "" || d.Strand.ID == strandID {
 			providers = append(providers, d.Strand.Provider)
 		}
 	}
-	if d, err := tr.record.strand(name); err == nil {
+	if d, err := tr.record.strand(strandID); err == nil {
 		providers = []registry.ID{d.Strand.Provider}
 	} else if providers == nil {
 		providers = tr.record.providers()
@@ -48,20 +48,20 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []TrashIte
 	for _, provider := range unique(providers) {
 		all, err := tr.at(ctx, provider)
 		list = append(list, all...)
-		unreached = errors.Join(unreached, err)
+		unreachableErr = errors.Join(unreachableErr, err)
 	}
 	for _, d := range tr.record.strands() {
-		if (name == "" || d.Strand.ID == name) && unreached == nil {
+		if (strandID == "" || d.Strand.ID == strandID) && unreachableErr == nil {
 			list = append(list, tr.leftBehind(ctx, d.Strand, providers)...)
 		}
 	}
 
 	list = slices.DeleteFunc(list, func(d TrashItem) bool {
-		otherStrand := name != "" && d.Place != name
-		return otherStrand || !strings.HasPrefix(d.Name, prefix)
+		otherStrand := strandID != "" && d.Place != strandID
+		return otherStrand || !strings.HasPrefix(d.Name, namePrefix)
 	})
 	slices.SortStableFunc(list, func(a, b TrashItem) int { return a.Deleted.Deleted.Compare(b.Deleted.Deleted) })
-	return list, unreached
+	return list, unreachableErr
 }
 
 // at returns the restorable files and folders at one vault.
@@ -78,8 +78,8 @@ func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []TrashItem
 }
 
 // DeleteFile deletes a file from a strand. If the vault cannot restore deleted files, it prompts for confirmation first.
-func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
-	d, err := tr.record.strand(name)
+func (tr *Trash) DeleteFile(ctx context.Context, strandID, fileName string) error {
+	d, err := tr.record.strand(strandID)
 	if err != nil {
 		return err
 	}
@@ -89,15 +89,15 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	}
 
 	if hasNoTrash(here.Session) {
-		what := fmt.Sprintf("%s keeps no deleted files, so %s/%s cannot be brought back.", here.vault, name, file)
+		what := fmt.Sprintf("%s keeps no deleted files, so %s/%s cannot be brought back.", here.vault, strandID, fileName)
 		if err := tr.device.agree([]string{what}, "Do you want that?"); err != nil {
 			return err
 		}
 	}
-	if err := here.Delete(ctx, here.path, file); err != nil {
+	if err := here.Delete(ctx, here.path, fileName); err != nil {
 		return err
 	}
-	noteDeletion(tr.device, d.Strand, file)
+	noteDeletion(tr.device, d.Strand, fileName)
 	return nil
 }
 
@@ -116,40 +116,40 @@ func (sel UndeleteSelection) single() bool {
 
 // Undelete restores files of a strand, including files at its former vaults. An existing file with the same name moves
 // to the trash.
-func (tr *Trash) Undelete(ctx context.Context, name string, sel UndeleteSelection) (back []TrashItem, err error) {
-	if sel.File == "" && sel.Version == "" {
-		back, err = tr.repairMove(ctx, name, false)
-		if returned := back != nil && back[0].Name == ""; returned || err != nil {
-			return back, err
+func (tr *Trash) Undelete(ctx context.Context, strandID string, selection UndeleteSelection) (restored []TrashItem, err error) {
+	if selection.File == "" && selection.Version == "" {
+		restored, err = tr.repairMove(ctx, strandID, false)
+		if returned := restored != nil && restored[0].Name == ""; returned || err != nil {
+			return restored, err
 		}
-		place, err := tr.undeleteFolder(ctx, name)
+		place, err := tr.undeleteFolder(ctx, strandID)
 		if errors.Is(err, grant.NotYours) {
-			if back, failed := tr.repairMove(ctx, name, true); back != nil || failed != nil {
-				return back, failed
+			if restored, failed := tr.repairMove(ctx, strandID, true); restored != nil || failed != nil {
+				return restored, failed
 			}
 		}
 		if err != nil {
-			return back, err
+			return restored, err
 		}
-		back = append(back, place...)
+		restored = append(restored, place...)
 	}
 
-	d, err := tr.record.strand(name)
+	d, err := tr.record.strand(strandID)
 	if err != nil {
-		return back, err
+		return restored, err
 	}
 	here, err := tr.gates.folder(ctx, d.Strand)
 	if err != nil {
-		return back, err
+		return restored, err
 	}
 
-	chosen, err := tr.choose(ctx, d.Strand, here, sel)
+	chosen, err := tr.choose(ctx, d.Strand, here, selection)
 	if err != nil {
-		return back, err
+		return restored, err
 	}
 	var done []TrashItem
-	if sel.single() {
-		done, err = tr.restoreOnce(ctx, d.Strand, here, sel, chosen)
+	if selection.single() {
+		done, err = tr.restoreOnce(ctx, d.Strand, here, selection, chosen)
 	} else {
 		done, err = tr.restore(ctx, d.Strand, here, chosen)
 	}
@@ -158,11 +158,11 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel UndeleteSelectio
 	case err != nil || done != nil:
 	case hasNoTrash(here.Session):
 		err = registry.Errorf(registry.NotFound, "the vault %s keeps no deleted files, so nothing in %s can be restored",
-			here.vault, name)
-	case sel.single():
-		err = advice.NoSuchFileVersion.Wrap(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
+			here.vault, strandID)
+	case selection.single():
+		err = advice.NoSuchFileVersion.Wrap(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), strandID)
 	}
-	return append(back, done...), err
+	return append(restored, done...), err
 }
 
 // versions returns the deleted files of a strand, including those at its former vaults, oldest first.

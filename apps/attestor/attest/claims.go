@@ -13,32 +13,32 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// NormaliseClaims selects the claims for the given kind of link from the map "known", and converts them to the form that an
+// NormaliseClaims selects the claims for the given kind of link from rawClaims, and converts them to the form that an
 // attestation requires. It derives age_over_18 from the birthdate claim, and the name claim from given_name and family_name. A
 // malformed claim is omitted and reported in the error; the valid claims are still returned.
-func NormaliseClaims(kind grant.LinkKind, known map[string]any, now time.Time) (claims map[string]any, wrong error) {
+func NormaliseClaims(kind grant.LinkKind, rawClaims map[string]any, now time.Time) (claims map[string]any, invalidErr error) {
 	claims = map[string]any{}
 	for _, name := range kind.Claims() {
-		value, ok := known[name]
+		value, ok := rawClaims[name]
 		if !ok || value == nil {
-			value = derived(name, known, claims, now)
+			value = derived(name, rawClaims, claims, now)
 			if value == nil {
 				continue
 			}
 		}
 
 		if name == "birthdate" && inFuture(value, now) {
-			wrong = errors.Join(wrong, errors.New("the claim birthdate: the date is in the future"))
+			invalidErr = errors.Join(invalidErr, errors.New("the claim birthdate: the date is in the future"))
 			continue
 		}
 		value = tidy(name, value, now)
 		if err := kind.CheckClaim(name, value); err != nil {
-			wrong = errors.Join(wrong, cmp.Or(cause(name, value), err))
+			invalidErr = errors.Join(invalidErr, cmp.Or(cause(name, value), err))
 			continue
 		}
 		claims[name] = value
 	}
-	return claims, wrong
+	return claims, invalidErr
 }
 
 func inFuture(value any, now time.Time) bool {

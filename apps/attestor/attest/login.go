@@ -33,9 +33,9 @@ type Client struct {
 // Discover fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor can
 // point its domain at any address, so the transport should block requests to internal hosts. Redirects are never followed. The
 // error's kind is NotFound or Unavailable.
-func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
+func Discover(ctx context.Context, attestorID registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
 	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
-		"ask that attestor to send you the link as a file", id, domain)
+		"ask that attestor to send you the link as a file", attestorID, domain)
 	if domain == "" {
 		return nil, none
 	}
@@ -52,7 +52,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 			a.Kinds = append(a.Kinds, kind)
 		}
 	}
-	if m.Attestor != id || m.Issuer != a.origin+PathIssuer || a.Kinds == nil {
+	if m.Attestor != attestorID || m.Issuer != a.origin+PathIssuer || a.Kinds == nil {
 		return nil, none
 	}
 
@@ -98,9 +98,9 @@ type Login struct {
 }
 
 // BeginLogin starts a login. When the holder has logged in, the attestor sends the browser to the redirect URL.
-func (a *Client) BeginLogin(passport registry.ID, kind grant.LinkKind, redirect string) *Login {
-	l := &Login{attestor: a, redirect: redirect, state: rand.Text(), verifier: oauth2.GenerateVerifier()}
-	config := oauth2.Config{ClientID: string(passport), RedirectURL: redirect, Scopes: []string{kind.VCT()},
+func (a *Client) BeginLogin(passport registry.ID, kind grant.LinkKind, redirectURL string) *Login {
+	l := &Login{attestor: a, redirect: redirectURL, state: rand.Text(), verifier: oauth2.GenerateVerifier()}
+	config := oauth2.Config{ClientID: string(passport), RedirectURL: redirectURL, Scopes: []string{kind.VCT()},
 		Endpoint: oauth2.Endpoint{AuthURL: a.origin + PathAuthorize}}
 	l.URL = config.AuthCodeURL(l.state, oauth2.S256ChallengeOption(l.verifier))
 	return l
@@ -113,23 +113,23 @@ func (l *Login) owns(answer url.Values) bool {
 // Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. It must be
 // given a signer for one of the passport's auth keys. The error has the reason AccountLinked, or the kind Forbidden or
 // Unavailable.
-func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) (*grant.Attestation, error) {
+func (l *Login) Finish(ctx context.Context, callbackQuery url.Values, signer grant.Signer) (*grant.Attestation, error) {
 	a := l.attestor
 	switch {
-	case !l.owns(answer) || answer.Get("iss") != a.origin+PathIssuer:
+	case !l.owns(callbackQuery) || callbackQuery.Get("iss") != a.origin+PathIssuer:
 		return nil, registry.Errorf(registry.Forbidden, "the login callback belongs to a different login or attestor")
-	case answer.Has("error"):
+	case callbackQuery.Has("error"):
 		return nil, registry.Errorf(registry.Forbidden, "the login has failed: %.300q",
-			cmp.Or(answer.Get("error_description"), answer.Get("error")))
+			cmp.Or(callbackQuery.Get("error_description"), callbackQuery.Get("error")))
 	}
 
-	assertion, err := grant.Assert(by, a.origin+PathIssuer, time.Now().Add(a.ahead))
+	assertion, err := grant.Assert(signer, a.origin+PathIssuer, time.Now().Add(a.ahead))
 	if err != nil {
 		return nil, err
 	}
 	var got TokenResponse
-	_, err = a.call(ctx, PathToken, url.Values{"grant_type": {"authorization_code"}, "code": {answer.Get("code")},
-		"redirect_uri": {l.redirect}, "code_verifier": {l.verifier}, "client_id": {string(by.ID)},
+	_, err = a.call(ctx, PathToken, url.Values{"grant_type": {"authorization_code"}, "code": {callbackQuery.Get("code")},
+		"redirect_uri": {l.redirect}, "code_verifier": {l.verifier}, "client_id": {string(signer.ID)},
 		"client_assertion_type": {vault.AssertionType}, "client_assertion": {assertion}}, &got)
 	switch {
 	case err != nil:
@@ -148,15 +148,15 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	return attestation, nil
 }
 
-// LogInWithLocalBrowser runs a login with a browser on this machine (RFC 8252). It passes the authorization URL to the open
+// LogInWithLocalBrowser runs a login with a browser on this machine (RFC 8252). It passes the authorization URL to the openBrowser
 // function, and waits until the browser is redirected back or ctx is done. An error comes from Finish or from context.Cause(ctx).
-func (a *Client) LogInWithLocalBrowser(ctx context.Context, by grant.Signer, kind grant.LinkKind,
-	open func(url string)) (*grant.Attestation, error) {
+func (a *Client) LogInWithLocalBrowser(ctx context.Context, signer grant.Signer, kind grant.LinkKind,
+	openBrowser func(url string)) (*grant.Attestation, error) {
 	listener, err := httpservice.ListenTCP("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	l := a.BeginLogin(by.ID, kind, "http://"+listener.Addr().String()+"/")
+	l := a.BeginLogin(signer.ID, kind, "http://"+listener.Addr().String()+"/")
 
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -182,10 +182,10 @@ func (a *Client) LogInWithLocalBrowser(ctx context.Context, by grant.Signer, kin
 		<-served
 	}()
 
-	open(l.URL)
+	openBrowser(l.URL)
 	select {
 	case answer := <-answers:
-		return l.Finish(ctx, answer, by)
+		return l.Finish(ctx, answer, signer)
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

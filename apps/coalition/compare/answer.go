@@ -27,10 +27,10 @@ func (q *Questions) AnswerStrandID(coalition registry.ID) string {
 }
 
 // ParseAnswer parses an answer file for these questions. The error's kind is Invalid, and its message never quotes the answer.
-func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
+func (q *Questions) ParseAnswer(answerJSON []byte) (Answer, error) {
 	var members map[string]jsontext.Value
 	var digest registry.Digest
-	if len(text) > MaxAnswerSize || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
+	if len(answerJSON) > MaxAnswerSize || jws.DecodeJSON(bytes.TrimPrefix(answerJSON, []byte("\ufeff")), &members) != nil {
 		return nil, invalid("the comparison answer is not a JSON object of at most %d bytes", MaxAnswerSize)
 	}
 	if json.Unmarshal(members["questions"], &digest) != nil || digest != q.Digest || len(members) != len(q.By)+2 {

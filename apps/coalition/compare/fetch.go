@@ -22,24 +22,24 @@ type CoalitionClient struct {
 }
 
 // FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the
-// digest in the offer. The company argument is the coalition's verified record. The coalition can point its domain at any
+// digest in the offer. The coalition argument holds its verified record. The coalition can point its domain at any
 // address, so the transport must block requests to internal hosts. The error's kind is NotFound if the company is not a
 // coalition.
-func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*CoalitionClient, error) {
-	if company.Record == nil || company.Record.Domain == "" {
+func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, coalition grant.Party, now time.Time) (*CoalitionClient, error) {
+	if coalition.Record == nil || coalition.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
 
-	c := &CoalitionClient{ID: id, Party: company, transport: transport}
-	domain := company.Record.Domain
+	c := &CoalitionClient{ID: id, Party: coalition, transport: transport}
+	domain := coalition.Record.Domain
 	file, err := offers.FetchOffersFile(ctx, transport, domain)
 	if err != nil {
 		return nil, err
 	}
 
 	var refusal error = registry.Errorf(registry.NotFound, "%s is not a coalition that offers comparisons among its members",
-		company.Record.Name)
-	for _, line := range grant.CheckOffers(file, id, company, now) {
+		coalition.Record.Name)
+	for _, line := range grant.CheckOffers(file, id, coalition, now) {
 		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URL(domain, PathQuestions) {
 			continue
 		}
@@ -60,7 +60,7 @@ func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registr
 	c.Questions, err = ParseQuestions(text)
 	if err == nil && c.Questions.Digest != c.Offer.Terms.S256 {
 		err = registry.Errorf(registry.Unverifiable, "%s serves comparison questions that differ from those named in its offer",
-			company.Record.Name)
+			coalition.Record.Name)
 	}
 	return c, err
 }

@@ -7,11 +7,11 @@ import (
 
 // AddNoise adds discrete Laplace noise with ε = ln 2 to every count: it adds k with probability 2^-|k| / 3. The noise is the
 // difference between the lengths of two runs of fair coin flips. The distribution is exact, because no floating point is used and
-// no run is truncated. Each bit from the coins reader is one flip, so that reader must be backed by crypto/rand.
-func AddNoise(counts []int64, coins io.ByteReader) error {
+// no run is truncated. Each bit from the randomBits reader is one flip, so that reader must be backed by crypto/rand.
+func AddNoise(counts []int64, randomBits io.ByteReader) error {
 	for i := range counts {
 		for _, sign := range []int64{1, -1} {
-			n, err := tails(coins)
+			n, err := tails(randomBits)
 			if err != nil {
 				return err
 			}

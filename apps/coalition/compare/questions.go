@@ -170,11 +170,11 @@ func (q *Questions) Names() []string {
 }
 
 // RangeBoundsOf returns the range bounds of the named question, or nil if there is no such question.
-func (q *Questions) RangeBoundsOf(name string) RangeBounds {
-	if name == RankedQuestionName {
+func (q *Questions) RangeBoundsOf(question string) RangeBounds {
+	if question == RankedQuestionName {
 		return q.Edges
 	}
-	return q.By[name]
+	return q.By[question]
 }
 
 func (q *Questions) NumCells() int {

@@ -44,18 +44,18 @@ type tableClaims struct {
 }
 
 // Sign returns the table as a signed JWT. The signer must be one of the coalition's signing keys.
-func (t *Table) Sign(by grant.Signer) (string, error) {
+func (t *Table) Sign(signer grant.Signer) (string, error) {
 	counts, err := json.Marshal(t.nest(t.Counts, t.Names()))
 	if err != nil {
 		return "", err
 	}
-	payload, err := json.Marshal(tableClaims{1, by.ID, t.ID, t.Period, t.Iat, t.Digest, t.By, t.Edges, epsilon, counts},
+	payload, err := json.Marshal(tableClaims{1, signer.ID, t.ID, t.Period, t.Iat, t.Digest, t.By, t.Edges, epsilon, counts},
 		json.Deterministic(true))
 	if err != nil {
 		return "", err
 	}
 
-	m, err := jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, TypTable, payload)
+	m, err := jws.Sign(signer.Key, string(signer.ID)+"#"+signer.KeyID, TypTable, payload)
 	if err != nil {
 		return "", err
 	}
@@ -92,8 +92,8 @@ var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
 // VerifyTable parses a signed table, and checks that it is for these questions. The table must be signed by a signing key in the
 // coalition's record, which the caller must have verified. If the key is retired, the table must have been issued before the
 // retirement. The error's kind is TooLarge, Invalid or BadSignature.
-func (q *Questions) VerifyTable(text string, coalition registry.ID, record *registry.Record) (*Table, error) {
-	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTableSize)
+func (q *Questions) VerifyTable(signedTable string, coalition registry.ID, record *registry.Record) (*Table, error) {
+	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(signedTable))), MaxTableSize)
 	if err != nil {
 		return nil, err
 	}

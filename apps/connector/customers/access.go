@@ -17,13 +17,13 @@ import (
 // successor grants, and records any revocation, expiry or suspension that it finds.
 //
 // The error is ErrNotFound, or has one of the reasons of company.Resume. For an ended permission, VaultAccess sends no request.
-func (s *Store) VaultAccess(ctx context.Context, application string, passport registry.ID, permission string) (*company.Access, error) {
+func (s *Store) VaultAccess(ctx context.Context, application string, passport registry.ID, permissionID string) (*company.Access, error) {
 	c, err := s.Customer(ctx, application, passport)
 	if err != nil {
 		return nil, err
 	}
 
-	switch p := c.Permission(permission); {
+	switch p := c.Permission(permissionID); {
 	case p == nil:
 		return nil, ErrNotFound
 	case p.State == Revoked && (p.Reason == grant.EpochChanged || p.Reason == grant.GranteeInactive):
@@ -142,9 +142,9 @@ func IsOutage(err error) bool {
 
 // EndPermission ends a permission for an application. It also ends the grant at the vault, unless another application uses it. If
 // the vault does not respond, a job retries. EndPermission is idempotent. The error may be ErrNotFound.
-func (s *Store) EndPermission(ctx context.Context, application string, passport registry.ID, permission string) error {
+func (s *Store) EndPermission(ctx context.Context, application string, passport registry.ID, permissionID string) error {
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
-		switch p := c.Permission(permission); {
+		switch p := c.Permission(permissionID); {
 		case p == nil:
 			c.t.Fail(ErrNotFound)
 		case !p.State.Ended():

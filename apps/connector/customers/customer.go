@@ -36,12 +36,12 @@ const (
 	BindState AuthCodeBinding = "state" // protects against a forged redirect, but not against a stolen code
 )
 
-// MatchesSecret reports whether text is one of the application's secrets. It compares in constant time.
-func (a Application) MatchesSecret(text string) bool {
+// MatchesSecret reports whether candidate is one of the application's secrets. It compares in constant time.
+func (a Application) MatchesSecret(candidate string) bool {
 	first := sha256.Sum256([]byte(a.Secret))
 	second := sha256.Sum256([]byte(a.SecondSecret))
-	sent := sha256.Sum256([]byte(text))
-	return subtle.ConstantTimeCompare(first[:], sent[:])|subtle.ConstantTimeCompare(second[:], sent[:]) == 1 && text != ""
+	sent := sha256.Sum256([]byte(candidate))
+	return subtle.ConstantTimeCompare(first[:], sent[:])|subtle.ConstantTimeCompare(second[:], sent[:]) == 1 && candidate != ""
 }
 
 // Customer is one application's record of a passport holder.

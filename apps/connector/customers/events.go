@@ -92,26 +92,26 @@ func (t *tx) dropEvent(application string, passport registry.ID, id string) {
 	t.Delete(aboutKey(application, passport) + id)
 }
 
-// Events returns an application's events, oldest first, up to the limit. The "after" argument is an event ID, or "" to start at
+// Events returns an application's events, oldest first, up to the limit. The afterID argument is an event ID, or "" to start at
 // the oldest stored event.
-func (s *Store) Events(ctx context.Context, application, after string, limit int) (some []Event, _ error) {
-	if after != "" && !idPattern.MatchString(after) {
+func (s *Store) Events(ctx context.Context, application, afterID string, limit int) (listed []Event, _ error) {
+	if afterID != "" && !idPattern.MatchString(afterID) {
 		return nil, ErrBadCursor
 	}
 
 	err := s.db.view(ctx, func(t *tx) {
-		for _, r := range scan[Event](t, events+application+"/", after, limit) {
-			some = append(some, r.Value)
+		for _, r := range scan[Event](t, events+application+"/", afterID, limit) {
+			listed = append(listed, r.Value)
 		}
 		var removed string
-		if after != "" && t.Get(pruned+application, &removed) && after < removed {
+		if afterID != "" && t.Get(pruned+application, &removed) && afterID < removed {
 			t.Fail(ErrCursorExpired)
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
-	return some, nil
+	return listed, nil
 }
 
 // Outbox holds the events that have not yet been delivered to one application's webhook.
@@ -135,10 +135,10 @@ func (p PendingEvent) Time() time.Time {
 	return time.UnixMicro(micros)
 }
 
-// PendingEventsAfter returns a page of the pending events after id, oldest first. An empty page means that there are no more.
-func (o Outbox) PendingEventsAfter(ctx context.Context, id string) (some []PendingEvent, _ error) {
+// PendingEventsAfter returns a page of the pending events after eventID, oldest first. An empty page means that there are no more.
+func (o Outbox) PendingEventsAfter(ctx context.Context, eventID string) (pendingEvents []PendingEvent, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
-		pending := scan[registry.ID](t, outbox+o.application+"/", id, page)
+		pending := scan[registry.ID](t, outbox+o.application+"/", eventID, page)
 		if len(pending) == 0 {
 			return
 		}
@@ -146,7 +146,7 @@ func (o Outbox) PendingEventsAfter(ctx context.Context, id string) (some []Pendi
 		// Pending events are mostly consecutive, so one scan is cheaper than a read for each.
 		prefix := events + o.application + "/"
 		types := map[string]EventType{}
-		t.Fail(t.Reader.Scan(prefix, prefix+id, func(key string, value []byte) bool {
+		t.Fail(t.Reader.Scan(prefix, prefix+eventID, func(key string, value []byte) bool {
 			types[key] = typeOf(value)
 			return len(types) < len(pending)
 		}))
@@ -157,10 +157,10 @@ func (o Outbox) PendingEventsAfter(ctx context.Context, id string) (some []Pendi
 				value, _ := t.Reader.Get(prefix + r.Key) // a read error is reported later, at delivery
 				kind = typeOf(value)
 			}
-			some = append(some, PendingEvent{r.Key, r.Value, kind})
+			pendingEvents = append(pendingEvents, PendingEvent{r.Key, r.Value, kind})
 		}
 	})
-	return some, err
+	return pendingEvents, err
 }
 
 // typeOf returns the type of a stored event. It returns "" for a damaged event, which must not block the others.
@@ -181,6 +181,6 @@ func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 }
 
 // MarkDelivered removes an event from the outbox.
-func (o Outbox) MarkDelivered(ctx context.Context, id string) error {
-	return o.db.update(ctx, func(t *tx) { t.Delete(outbox + o.application + "/" + id) })
+func (o Outbox) MarkDelivered(ctx context.Context, eventID string) error {
+	return o.db.update(ctx, func(t *tx) { t.Delete(outbox + o.application + "/" + eventID) })
 }

@@ -47,10 +47,10 @@ type RowCounts struct {
 }
 
 // Verify checks that this release can decode this package's rows, and counts them.
-func Verify(ctx context.Context, rows storage.Rows) (c RowCounts, _ error) {
+func Verify(ctx context.Context, rows storage.Rows) (counts RowCounts, _ error) {
 	err := inspect(ctx, rows, func(t *tx) {
-		c.Customers = walk(ctx, t, customers, func(r storage.KeyValue[Customer]) { c.Permissions += len(r.Value.Permissions) })
-		c.Events = walk[Event](ctx, t, events, nil)
+		counts.Customers = walk(ctx, t, customers, func(r storage.KeyValue[Customer]) { counts.Permissions += len(r.Value.Permissions) })
+		counts.Events = walk[Event](ctx, t, events, nil)
 
 		t.Get(keyLastID, new(int64))
 		walk[bool](ctx, t, eventsAbout, nil)
@@ -64,7 +64,7 @@ func Verify(ctx context.Context, rows storage.Rows) (c RowCounts, _ error) {
 			walk[string](ctx, t, prefix, nil)
 		}
 	})
-	return c, err
+	return counts, err
 }
 
 // inspect runs fn on a snapshot of rows. It fails if the store's format is newer than this release supports.

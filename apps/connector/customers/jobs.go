@@ -151,9 +151,9 @@ func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 }
 
 // IsQueued reports whether a job is still in the queue.
-func (q JobQueue) IsQueued(ctx context.Context, j Job) (waits bool, _ error) {
-	err := q.store.db.view(ctx, func(t *tx) { waits = t.has(j.Key()) })
-	return waits, err
+func (q JobQueue) IsQueued(ctx context.Context, j Job) (queued bool, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) { queued = t.has(j.Key()) })
+	return queued, err
 }
 
 // MarkDone removes a finished job from the queue, unless it was rescheduled meanwhile.
@@ -162,11 +162,11 @@ func (q JobQueue) MarkDone(ctx context.Context, j Job) error {
 }
 
 // Retry counts a failed attempt, and reschedules the job after the given delay.
-func (q JobQueue) Retry(ctx context.Context, j Job, after time.Duration) error {
+func (q JobQueue) Retry(ctx context.Context, j Job, delay time.Duration) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		if t.finish(j) {
 			j.FirstDue = j.firstDue()
-			j.Due = t.now.Add(after).Truncate(time.Second)
+			j.Due = t.now.Add(delay).Truncate(time.Second)
 			j.Tries++
 			t.schedule(j)
 		}
@@ -304,9 +304,9 @@ func (q JobQueue) giveUp(ctx context.Context, ref GrantRef) error {
 }
 
 // IsGrantInUse reports whether an active or suspended permission uses this grant.
-func (q JobQueue) IsGrantInUse(ctx context.Context, ref GrantRef) (held bool, _ error) {
-	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
-	return held, err
+func (q JobQueue) IsGrantInUse(ctx context.Context, ref GrantRef) (inUse bool, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) { inUse = t.has(ref.key()) })
+	return inUse, err
 }
 
 const fanOutPage = 100
@@ -388,18 +388,18 @@ type PassportStatus struct {
 // ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the
 // passport has ended. The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after
 // that time may use a key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
-func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
-	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
+func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, status PassportStatus, proofRequestedAt time.Time) error {
+	gone := func(s SignIn) bool { return !status.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
 		before := len(c.SignIns)
-		c.SignIns = slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return gone(s) && s.Time.Unix() < asked.Unix() })
+		c.SignIns = slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return gone(s) && s.Time.Unix() < proofRequestedAt.Unix() })
 		if len(c.SignIns) < before {
 			c.raise(EventSignedOut, nil)
 		}
 
-		c.applyPassport(holder, asked)
-		if !holder.FinalAt.IsZero() { // the registry emits no event when the recovery window ends
-			due := holder.FinalAt
+		c.applyPassport(status, proofRequestedAt)
+		if !status.FinalAt.IsZero() { // the registry emits no event when the recovery window ends
+			due := status.FinalAt
 			if !due.After(c.t.now) {
 				due = c.t.now.Truncate(time.Minute).Add(time.Minute)
 			}
@@ -413,7 +413,9 @@ func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, holder Passpor
 
 // SaveSuccessorGrant stores a verified successor grant in each matching permission that was not revoked. It reports whether the grant
 // belongs to any permission.
-func (q JobQueue) SaveSuccessorGrant(ctx context.Context, g *grant.Grant) (known bool, _ error) {
-	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.storeSuccessor(g) || known })
-	return known, err
+func (q JobQueue) SaveSuccessorGrant(ctx context.Context, successor *grant.Grant) (hasPermission bool, _ error) {
+	err := q.editSubject(ctx, Job{Subject: subjectOf(successor.Iss)}, func(c *account) {
+		hasPermission = c.storeSuccessor(successor) || hasPermission
+	})
+	return hasPermission, err
 }

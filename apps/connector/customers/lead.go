@@ -38,9 +38,9 @@ func (s *signal) raise() {
 	}
 }
 
-// WatchForWork calls fn until ctx ends: immediately, then whenever an event, job or source may have been added, and at least once a
-// second.
-func (s *Store) WatchForWork(ctx context.Context, fn func()) {
+// WatchForWork calls checkForWork until ctx ends: immediately, then whenever an event, job or source may have been added, and at
+// least once a second.
+func (s *Store) WatchForWork(ctx context.Context, checkForWork func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	if s.db.shared {
@@ -49,7 +49,7 @@ func (s *Store) WatchForWork(ctx context.Context, fn func()) {
 
 	for ctx.Err() == nil {
 		added := s.db.commits.wait()
-		fn()
+		checkForWork()
 		select {
 		case <-added:
 		case <-tick.C:
@@ -66,16 +66,16 @@ type lease struct {
 // RunAsLeader runs the work function whenever this connector holds the named lease, until ctx ends. Only one of the connectors
 // that share the store holds the lease at a time. The function must return once its context is done. It is called again if this
 // connector regains the lease. The connectors' clocks must agree within a few seconds.
-func (s *Store) RunAsLeader(ctx context.Context, name string, work func(context.Context)) {
+func (s *Store) RunAsLeader(ctx context.Context, leaseName string, work func(context.Context)) {
 	if !s.db.shared {
 		work(ctx)
 		return
 	}
 	self := rand.Text()
 	for ctx.Err() == nil {
-		if s.db.claim(ctx, name, self, leaseTime) {
-			s.db.hold(ctx, name, self, work)
-			s.db.claim(context.WithoutCancel(ctx), name, self, 0)
+		if s.db.claim(ctx, leaseName, self, leaseTime) {
+			s.db.hold(ctx, leaseName, self, work)
+			s.db.claim(context.WithoutCancel(ctx), leaseName, self, 0)
 		}
 		timeutil.Sleep(ctx, time.Second)
 	}

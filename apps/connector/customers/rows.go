@@ -161,20 +161,20 @@ const page, all = 500, 1 << 30
 // round trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
-// DeleteRowsBefore deletes up to 32 rows whose keys have the prefix and sort before prefix+first. It returns their keys. Packages
+// DeleteRowsBefore deletes up to 32 rows whose keys have the prefix and sort before prefix+firstKept. It returns their keys. Packages
 // login and api use it to expire their own rows.
-func DeleteRowsBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
+func DeleteRowsBefore(tx storage.Tx, prefix, firstKept string) (deletedKeys []string, _ error) {
 	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
-		if key >= prefix+first {
+		if key >= prefix+firstKept {
 			return false
 		}
-		old = append(old, key)
-		return len(old) < 32
+		deletedKeys = append(deletedKeys, key)
+		return len(deletedKeys) < 32
 	})
-	for _, key := range old {
+	for _, key := range deletedKeys {
 		if err == nil {
 			err = tx.Delete(key)
 		}
 	}
-	return old, err
+	return deletedKeys, err
 }

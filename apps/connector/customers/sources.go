@@ -55,14 +55,14 @@ func (s FeedStore) ProviderIDs(ctx context.Context) (providers []registry.ID, _ 
 }
 
 // Vault returns a provider's stored state, or ErrNotFound. It also reports whether any live permission is at that provider.
-func (s FeedStore) Vault(ctx context.Context, provider registry.ID) (v VaultState, used bool, _ error) {
+func (s FeedStore) Vault(ctx context.Context, provider registry.ID) (v VaultState, hasLivePermissions bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
 			t.Fail(ErrNotFound)
 		}
-		used = len(scan[any](t, GrantRef{Provider: provider}.key(), "", 1)) > 0
+		hasLivePermissions = len(scan[any](t, GrantRef{Provider: provider}.key(), "", 1)) > 0
 	})
-	return v, used, err
+	return v, hasLivePermissions, err
 }
 
 // SetAccreditationDigest stores a digest of the provider's and the company's accreditations. The digest covers only the parts
@@ -99,16 +99,16 @@ var ErrPageAlreadyApplied = errors.New("another connector instance has already s
 //
 // It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or another connector
 // resumes the same page where it stopped. If the page has gained entries meanwhile, EventChanged may be raised again.
-func (s FeedStore) ApplyFeedPage(ctx context.Context, provider registry.ID, n FeedPage) error {
-	steps := n.steps(provider)
+func (s FeedStore) ApplyFeedPage(ctx context.Context, provider registry.ID, feedPage FeedPage) error {
+	steps := feedPage.steps(provider)
 	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
-	id := fmt.Sprintf("%s %d %d", n.Next, len(n.Receipts), len(steps))
+	id := fmt.Sprintf("%s %d %d", feedPage.Next, len(feedPage.Receipts), len(steps))
 
 	for done := 0; ; {
 		err := s.db.update(ctx, func(t *tx) {
 			var v VaultState
 			t.Get(vaults+string(provider), &v)
-			if v.Cursor != n.After {
+			if v.Cursor != feedPage.After {
 				t.Fail(ErrPageAlreadyApplied)
 			}
 			if v.Applying == id {
@@ -122,7 +122,7 @@ func (s FeedStore) ApplyFeedPage(ctx context.Context, provider registry.ID, n Fe
 			v.Applying = id
 			v.Applied = done
 			if done >= len(steps) {
-				v.Cursor = n.Next
+				v.Cursor = feedPage.Next
 				v.Applying = ""
 				v.Applied = 0
 			}
@@ -230,9 +230,9 @@ func (s FeedStore) UnfollowEventStream(ctx context.Context, country registry.Cou
 }
 
 // IsAboutCustomer reports whether a registry event is about a customer's passport.
-func (s FeedStore) IsAboutCustomer(ctx context.Context, e wire.Event) (known bool, _ error) {
-	err := s.db.view(ctx, func(t *tx) { known = t.has(subjects + e.Subject.String()) })
-	return known, err
+func (s FeedStore) IsAboutCustomer(ctx context.Context, e wire.Event) (isCustomer bool, _ error) {
+	err := s.db.view(ctx, func(t *tx) { isCustomer = t.has(subjects + e.Subject.String()) })
+	return isCustomer, err
 }
 
 // ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it schedules an immediate check of

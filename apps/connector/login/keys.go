@@ -110,7 +110,7 @@ func (k *keyring) read(ctx context.Context, period int64) (found key, _ error) {
 }
 
 // RowHoldsLoginKeys reports whether the named store row holds login keys. A Provider generates new keys if there are no such rows.
-func RowHoldsLoginKeys(name string) bool { return strings.HasPrefix(name, rowKeys) }
+func RowHoldsLoginKeys(rowKey string) bool { return strings.HasPrefix(rowKey, rowKeys) }
 
 func parseKey(row string, value []byte) (key, error) {
 	var stored storedKey

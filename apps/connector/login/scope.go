@@ -34,10 +34,10 @@ var ShapesByStandardScope = map[string]string{"profile": "name", "email": "email
 // BuildGrantRequest combines the named scopes into one grant request. The request has all their actions, classes, shapes and
 // links, the longest history and the shortest lifetime. It is an error if the scopes conflict, for example in purpose or terms.
 // The result is empty for "openid" alone.
-func (s Scopes) BuildGrantRequest(names []string, now time.Time) (ask grant.Ask, _ error) {
+func (s Scopes) BuildGrantRequest(scopeNames []string, now time.Time) (ask grant.Ask, _ error) {
 	var first, firstWithData string
 	var months []int
-	for _, name := range names {
+	for _, name := range scopeNames {
 		if name == "openid" {
 			continue
 		}

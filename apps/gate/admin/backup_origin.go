@@ -17,7 +17,9 @@ func originBeside(journal string) originFile { return originFile(journal + ".ori
 
 // ReadJournalOrigin returns the ID, owner and timeline that the gate last recorded for the revocation journal at the given path.
 // It returns the zero value if there is no valid record.
-func ReadJournalOrigin(journal string) backups.JournalOrigin { return originBeside(journal).read() }
+func ReadJournalOrigin(journalPath string) backups.JournalOrigin {
+	return originBeside(journalPath).read()
+}
 
 // read returns the zero origin if the file is missing or damaged.
 func (f originFile) read() (origin backups.JournalOrigin) {

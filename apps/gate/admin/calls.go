@@ -113,12 +113,12 @@ type ProfileChanges struct {
 	QuotaFiles *int64  `json:"quotaFiles,omitzero"`
 }
 
-// Apply copies the non-nil fields of c into t.
-func (c ProfileChanges) Apply(t *gate.Profile) {
-	setIf(&t.Label, c.Label)
-	setIf(&t.Plan, c.Plan)
-	setIf(&t.QuotaBytes, c.QuotaBytes)
-	setIf(&t.QuotaFiles, c.QuotaFiles)
+// Apply copies the non-nil fields of c into profile.
+func (c ProfileChanges) Apply(profile *gate.Profile) {
+	setIf(&profile.Label, c.Label)
+	setIf(&profile.Plan, c.Plan)
+	setIf(&profile.QuotaBytes, c.QuotaBytes)
+	setIf(&profile.QuotaFiles, c.QuotaFiles)
 }
 
 func setIf[V any](to, from *V) {

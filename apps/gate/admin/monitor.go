@@ -50,9 +50,9 @@ type health struct {
 
 // NewMonitor returns a Monitor and registers its request metrics. The remaining arguments are the directories in which the gate
 // creates files.
-func NewMonitor(metrics prometheus.Registerer, dirs ...string) *Monitor {
+func NewMonitor(metrics prometheus.Registerer, writableDirs ...string) *Monitor {
 	m := &Monitor{
-		dirs: dirs,
+		dirs: writableDirs,
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_gate_requests_total",
 			Help: "Requests to the public address, by route, status and the reason of a refusal."},
 			[]string{"route", "code", "reason"}),

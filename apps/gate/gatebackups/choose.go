@@ -186,9 +186,9 @@ func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	}
 }
 
-// ReadJournalID returns the ID of the revocation journal at path.
-func ReadJournalID(path string) (string, error) {
-	journal, err := os.Open(path)
+// ReadJournalID returns the ID of the revocation journal at journalPath.
+func ReadJournalID(journalPath string) (string, error) {
+	journal, err := os.Open(journalPath)
 	if err != nil {
 		return "", err
 	}

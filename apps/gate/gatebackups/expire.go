@@ -10,12 +10,12 @@ import (
 // ExpiredChangeFiles returns the change files that may be deleted. A file in the newest backup's timeline expires if no restore
 // needs it and it predates the oldest backup in the newest backup's series. Any other timeline expires as a whole, once it has no
 // backups left and all its change files predate the provider's oldest backup.
-func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, newest backups.Backup) []changeFile {
+func ExpiredChangeFiles(changeFiles []changeFile, keptBackups []backups.Backup, newest backups.Backup) []changeFile {
 	owner := backups.SeriesOwner(newest.Series)
 	oldestOfSeries := newest.Time
 	oldestOfOwner := newest.Time
 	inUse := map[string]bool{newest.Timeline: true}
-	for _, b := range slices.Backward(remaining) {
+	for _, b := range slices.Backward(keptBackups) {
 		if backups.SeriesOwner(b.Series) != owner {
 			continue
 		}

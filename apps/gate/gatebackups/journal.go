@@ -118,12 +118,12 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 }
 
 // FindChangeFileNewerThanJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
-// none. It checks the named files, and the file that runs.RollbackEvidenceFile names. It skips files from other timelines, files
-// dated in the future, and files whose time runs.IsExpectedBackupTime accepts.
-func FindChangeFileNewerThanJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
-	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.RollbackEvidenceFile()})
+// none. It checks the named files, and the file that uptime.RollbackEvidenceFile names. It skips files from other timelines, files
+// dated in the future, and files whose time uptime.IsExpectedBackupTime accepts.
+func FindChangeFileNewerThanJournal(fileNames []string, journal io.ReaderAt, origin backups.JournalOrigin, uptime *lastbackup.UptimeHistory) string {
+	files := append(backups.FilesFromNames(fileNames...), backups.File{Name: uptime.RollbackEvidenceFile()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {
-		return p.JournalOrigin == origin && !runs.IsExpectedBackupTime(p.Time) && !lastbackup.IsInFuture(p.Time, time.Now())
+		return p.JournalOrigin == origin && !uptime.IsExpectedBackupTime(p.Time) && !lastbackup.IsInFuture(p.Time, time.Now())
 	})
 
 	slices.Reverse(changeFiles)

@@ -67,8 +67,8 @@ type RestorePlan struct {
 
 // NewRestorePlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
 // copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
-func NewRestorePlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*RestorePlan, error) {
-	p := &RestorePlan{choice: ch, gate: gate}
+func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, gate Options) (*RestorePlan, error) {
+	p := &RestorePlan{choice: selector, gate: gate}
 	for _, location := range gate.Replay {
 		if err := p.addJournal(ctx, location); err != nil {
 			return p, err
@@ -79,14 +79,14 @@ func NewRestorePlan(ctx context.Context, ch *backups.RestoreSelector, gate Optio
 		return p, err
 	}
 
-	if !ch.PlanOnly {
-		if err := p.sources.Verify(ctx, ch.Input); err != nil {
+	if !selector.PlanOnly {
+		if err := p.sources.Verify(ctx, selector.Input); err != nil {
 			return p, err
 		}
 	}
-	p.Copies = p.sources.Copies(ch.Now())
+	p.Copies = p.sources.Copies(selector.Now())
 	for _, c := range p.Copies {
-		c.sayWarnings(ch.Env)
+		c.sayWarnings(selector.Env)
 	}
 
 	needed := slices.DeleteFunc(slices.Clone(p.Copies), p.seemsRetired)
@@ -98,10 +98,10 @@ func NewRestorePlan(ctx context.Context, ch *backups.RestoreSelector, gate Optio
 	})
 	p.Accept = OldestCopyTime(append(needed, p.plain...))
 
-	if ch.File != "" && len(p.AllJournalCopies()) == 0 && !ch.PlanOnly { // the operator named every file, so print no plan
+	if selector.File != "" && len(p.AllJournalCopies()) == 0 && !selector.PlanOnly { // the operator named every file, so print no plan
 		return p, nil
 	}
-	return p, ch.Print(p)
+	return p, selector.Print(p)
 }
 
 // AllJournalCopies returns p.Copies, plus the plain copies that replace a lost journal.

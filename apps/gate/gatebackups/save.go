@@ -55,40 +55,40 @@ type saver struct {
 
 // SaveJournal stores the part of a revocation journal that is not yet at the backup destination. It returns the path of the new
 // change file, or "" if it wrote none.
-func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource) (string, error) {
+func SaveJournal(ctx context.Context, output *backups.Output, journal JournalSource) (string, error) {
 	retry := backups.ShortRetry
-	if from.Whole { // a complete copy is part of a full backup
+	if journal.Whole { // a complete copy is part of a full backup
 		retry = backups.LongRetry
 	}
-	to, err := output.OpenDestination(backups.BackupSource{Compare: from.Compare}, from.Country, retry)
+	to, err := output.OpenDestination(backups.BackupSource{Compare: journal.Compare}, journal.Country, retry)
 	if err != nil {
 		return "", err
 	}
 	defer to.Close()
 
 	s := saver{output, to}
-	stored, err := s.recentChangeFiles(ctx, from.Origin)
+	stored, err := s.recentChangeFiles(ctx, journal.Origin)
 	if err != nil {
 		return "", err
 	}
 	_ = to.CheckServerForRollback(backups.EmbeddedFiles(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
 
-	onlyGrowth := from.Stopped || from.Incomplete
+	onlyGrowth := journal.Stopped || journal.Incomplete
 	if onlyGrowth && len(stored) == 0 {
 		return "", ErrNoEarlierJournalCopy
 	}
-	if err := s.warnOfRollback(ctx, from, stored); err != nil {
+	if err := s.warnOfRollback(ctx, journal, stored); err != nil {
 		return "", err
 	}
 
-	next, err := s.nextChangeFile(from, stored)
+	next, err := s.nextChangeFile(journal, stored)
 	if err != nil {
 		return "", err
 	}
 	if onlyGrowth && next.End == next.Previous {
 		return "", nil
 	}
-	return s.putChangeFile(ctx, next, from.File, stored)
+	return s.putChangeFile(ctx, next, journal.File, stored)
 }
 
 // recentChangeFiles lists only a journal's last complete copy and the change files after it, so the number of requests does not

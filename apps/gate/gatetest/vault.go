@@ -119,32 +119,32 @@ func (p Passport) SessionAt(v *Vault) *vault.Session { return v.Client().As(p.Au
 
 // AddStrand creates a folder in v, and adds its strand to the passport. The folder contains the file "a.txt", with the content
 // "hello".
-func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility, class ...string) registry.Disclosure {
+func (p Passport) AddStrand(v *Vault, strandID string, visibility registry.Visibility, class ...string) registry.Disclosure {
 	w := p.w
 	s := p.SessionAt(v)
 	w.T.Helper()
-	folder, err := s.Place(w.T.Context(), id, "")
+	folder, err := s.Place(w.T.Context(), strandID, "")
 	w.check(err)
-	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: v.ID, Path: folder.Path, Visibility: visibility, Class: class})
+	d, err := registry.NewDisclosure(registry.Strand{ID: strandID, Provider: v.ID, Path: folder.Path, Visibility: visibility, Class: class})
 	w.check(err)
 	p.SwapStrand("", d.Digest)
-	_, err = s.Disclose(w.T.Context(), id, d.Text)
+	_, err = s.Disclose(w.T.Context(), strandID, d.Text)
 	w.check(err)
 	w.check(s.Put(w.T.Context(), folder.Path, "a.txt", vault.Upload{Body: strings.NewReader("hello"), Size: 5, Type: "text/plain"}))
 	return d
 }
 
-// SwapStrand replaces one strand digest (out) with another (in), and publishes the record. Either digest may be empty.
-func (p Passport) SwapStrand(out, in registry.Digest) {
-	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), in), func(d registry.Digest) bool { return d == out || d == "" })
+// SwapStrand replaces one strand digest with another, and publishes the record. Either digest may be empty.
+func (p Passport) SwapStrand(removed, added registry.Digest) {
+	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), added), func(d registry.Digest) bool { return d == removed || d == "" })
 	slices.Sort(p.Strands)
 	p.Update()
 }
 
 // DraftGrant returns an unsigned grant to read purchases for 90 days.
-func (w *World) DraftGrant(v *Vault, to Organisation, paths ...string) grant.Content {
+func (w *World) DraftGrant(v *Vault, grantee Organisation, paths ...string) grant.Content {
 	now := w.Now().Unix()
-	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: to.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400, Paths: paths,
+	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: grantee.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400, Paths: paths,
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{Purchases}, Purpose: Purpose}}
 }
 

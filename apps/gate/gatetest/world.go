@@ -188,10 +188,10 @@ func (w *World) Resolver() *resolver.Resolver {
 const EventStreamPlaceholderID registry.ID = "events"
 
 // SetFault makes the given handler serve the registry's lookups of one record. A nil handler restores normal responses.
-func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
+func (w *World) SetFault(recordID registry.ID, fault http.HandlerFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.faults[id] = fault
+	w.faults[recordID] = fault
 }
 
 // LaggingNodeFault returns a fault for SetFault that imitates a node that has fallen behind: it keeps serving the state from the
@@ -262,11 +262,11 @@ func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
 }
 
 // AddKey generates a key, adds it to the record, and publishes the record.
-func (r *Record) AddKey(id string, use registry.Use, alg jws.Algorithm) grant.Signer {
+func (r *Record) AddKey(keyID string, use registry.Use, alg jws.Algorithm) grant.Signer {
 	key := testkit.NewKeyWithAlgorithm(alg)
-	r.Keys = append(r.Keys, registry.Key{ID: id, Key: key.Public().Multikey(), Use: []registry.Use{use}})
+	r.Keys = append(r.Keys, registry.Key{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}})
 	r.Update()
-	return grant.Signer{ID: r.ID, KeyID: id, Key: key}
+	return grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
 }
 
 // Organisation is an accredited company or provider with a signing key.
@@ -285,14 +285,14 @@ func (w *World) organisation(content registry.Record) Organisation {
 }
 
 // Company registers a company with the domain shop.example. The optional bounds limit the use for which it is accredited.
-func (w *World) Company(most *registry.Bounds) Organisation {
-	return w.NewCompanyWithDomain("shop.example", most)
+func (w *World) Company(maxBounds *registry.Bounds) Organisation {
+	return w.NewCompanyWithDomain("shop.example", maxBounds)
 }
 
 // NewCompanyWithDomain is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
-func (w *World) NewCompanyWithDomain(domain string, most *registry.Bounds) Organisation {
+func (w *World) NewCompanyWithDomain(domain string, maxBounds *registry.Bounds) Organisation {
 	return w.organisation(registry.Record{Name: "Shop", Domain: domain, Roles: []registry.Role{registry.RoleRecipient},
-		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
+		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: maxBounds}}})
 }
 
 // NewCompanyWithName registers a company with the given name. A test cannot set the name later, because the fake registry cannot

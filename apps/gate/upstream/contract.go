@@ -69,16 +69,16 @@ func (v *Client) PagingTestFileCount(ctx context.Context, dir string) int {
 // ends in a slash.
 //
 // The error is ErrNoListing, ErrNoScratch, or an error that names the failed request.
-func (v *Client) VerifyListAndDelete(ctx context.Context, fallback string, paging int) error {
+func (v *Client) VerifyListAndDelete(ctx context.Context, fallbackDir string, pagingFileCount int) error {
 	t, err := v.beginTrial(ctx, "")
-	if err != nil && fallback != "" {
-		t, err = v.beginTrial(ctx, fallback)
+	if err != nil && fallbackDir != "" {
+		t, err = v.beginTrial(ctx, fallbackDir)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNoScratch, err)
 	}
 
-	for _, finding := range t.run(ctx, t.contractTests(paging)) {
+	for _, finding := range t.run(ctx, t.contractTests(pagingFileCount)) {
 		if errors.Is(finding.Err, storage.ErrFull) || finding.Err != nil && t.refused.Load() {
 			return fmt.Errorf("%w: %w", ErrNoScratch, finding.Err)
 		}

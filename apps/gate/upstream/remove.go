@@ -14,8 +14,8 @@ import (
 )
 
 // Delete removes the file with this name in the folder dir. It never removes a folder, or a file whose name is spelled
-// differently. The optional check function is a precondition, as in Upload. A rejected request returns a *grant.Error.
-func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *File) error) error {
+// differently. The optional precondition works as in Upload. A rejected request returns a *grant.Error.
+func (v *Client) Delete(ctx context.Context, dir, name string, precondition func(old *File) error) error {
 	if err := checkFile(dir, name); err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *F
 	if len(at.missing) > 0 { // some segment of the name does not exist
 		return grant.Errorf(vault.NotFound, "there is no such file")
 	}
-	if _, err := f.checkOld(ctx, name, check); err != nil {
+	if _, err := f.checkOld(ctx, name, precondition); err != nil {
 		return err
 	}
 

@@ -72,11 +72,11 @@ type Client struct {
 	trial      *trial // set only in the copy of the Client that a trial uses
 }
 
-// New returns a client for the upstream whose root is the URL base. It sends no request.
-func New(base string, o Options) (*Client, error) {
-	u, err := url.Parse(strings.TrimSpace(base))
+// New returns a client for the upstream at rootURL. It sends no request.
+func New(rootURL string, o Options) (*Client, error) {
+	u, err := url.Parse(strings.TrimSpace(rootURL))
 	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
-	onlyHostAndPath := isHTTP && u.User == nil && !strings.ContainsAny(base, "?#")
+	onlyHostAndPath := isHTTP && u.User == nil && !strings.ContainsAny(rootURL, "?#")
 	if !onlyHostAndPath || u.Host == "" {
 		return nil, errors.New("the upstream URL is invalid: write the upstream as https://HOST/PATH/, without user, password, " +
 			"query or fragment")

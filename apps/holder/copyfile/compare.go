@@ -22,12 +22,12 @@ func (l MissingData) worse(other MissingData) MissingData {
 }
 
 // FindMissingData compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
-// "deleted" callback reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing
+// wasDeleted callback reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing
 // strand always counts as a loss, since the holder may have removed it because its vault is gone.
-func (x *Index) FindMissingData(older *Index, deleted func(*Strand, File) bool) (lack MissingData) {
+func (x *Index) FindMissingData(older *Index, wasDeleted func(*Strand, File) bool) (missing MissingData) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
-			lack = lack.worse(now.lacks(old, deleted))
+			missing = missing.worse(now.lacks(old, wasDeleted))
 		} else if len(old.Files) > 0 {
 			return MissingData{"strand " + old.ID, true}
 		}
@@ -36,10 +36,10 @@ func (x *Index) FindMissingData(older *Index, deleted func(*Strand, File) bool) 
 	grants := setOf(x.Grants)
 	for _, name := range older.Grants {
 		if !grants[name] {
-			return lack.worse(MissingData{"grant " + string(name), true})
+			return missing.worse(MissingData{"grant " + string(name), true})
 		}
 	}
-	return lack
+	return missing
 }
 
 func (s *Strand) sameFolder(other *Strand) bool {
@@ -103,8 +103,8 @@ func compareAge(a, b File) int {
 }
 
 // FindMissingData is like Index.FindMissingData, but also compares the receipts.
-func (r *Reader) FindMissingData(older *Reader, deleted func(*Strand, File) bool) MissingData {
-	if lack := r.Index.FindMissingData(&older.Index, deleted); lack != (MissingData{}) {
+func (r *Reader) FindMissingData(older *Reader, wasDeleted func(*Strand, File) bool) MissingData {
+	if lack := r.Index.FindMissingData(&older.Index, wasDeleted); lack != (MissingData{}) {
 		return lack
 	}
 	for _, name := range older.Grants {

@@ -12,37 +12,37 @@ import (
 // FilesOnlyInOlderCopy returns the files of an older copy that r lacks, grouped by strand. Ordinary edits on an upstream server cause
 // such differences, and the caller can then keep just these files instead of the whole older copy. The result is nil if r lacks
 // anything other than files, or if an affected strand has moved or reports data loss.
-func (r *Reader) FilesOnlyInOlderCopy(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
+func (r *Reader) FilesOnlyInOlderCopy(older *Reader, wasDeleted func(*Strand, File) bool) (strands []*Strand) {
 	rest := r.FindMissingData(older, func(old *Strand, f File) bool {
-		if deleted(old, f) {
+		if wasDeleted(old, f) {
 			return true
 		}
 		if now := r.Strand(old.ID); now.Lossy || !now.sameFolder(old) {
 			return false
 		}
 
-		if len(some) == 0 || some[len(some)-1].ID != old.ID {
-			some = append(some, &Strand{Strand: old.Strand})
+		if len(strands) == 0 || strands[len(strands)-1].ID != old.ID {
+			strands = append(strands, &Strand{Strand: old.Strand})
 		}
-		last := some[len(some)-1]
+		last := strands[len(strands)-1]
 		last.Files = append(last.Files, f)
 		return true
 	})
 	if rest != (MissingData{}) {
 		return nil
 	}
-	return some
+	return strands
 }
 
 // ArchiveReplacedFiles writes the given files of r to a separate, verified archive next to path, and returns its name.
-func (r *Reader) ArchiveReplacedFiles(ctx context.Context, path string, some []*Strand) (string, error) {
+func (r *Reader) ArchiveReplacedFiles(ctx context.Context, path string, strands []*Strand) (string, error) {
 	w, err := Create(strings.TrimSuffix(path, filepath.Ext(path))+".replaced.zip", r.Passport, r.Made)
 	if err != nil {
 		return "", err
 	}
 	defer w.Close()
 
-	for _, from := range some {
+	for _, from := range strands {
 		damaged, err := r.Check(ctx, from)
 		if err != nil {
 			return "", err

@@ -39,8 +39,8 @@ type Writer struct {
 }
 
 // Create starts a copy in a temporary file next to path. The caller must call Close.
-func Create(path string, passport registry.ID, made time.Time) (_ *Writer, err error) {
-	w := &Writer{Index: Index{V: version, Passport: passport, Made: made.UTC().Truncate(time.Second)}, names: entryNames{}}
+func Create(path string, passport registry.ID, madeAt time.Time) (_ *Writer, err error) {
+	w := &Writer{Index: Index{V: version, Passport: passport, Made: madeAt.UTC().Truncate(time.Second)}, names: entryNames{}}
 	w.dir = filepath.Dir(path)
 	if w.file, err = outfile.NewDraft(path); err != nil {
 		return nil, err
@@ -111,9 +111,9 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 
-// Commit finishes the copy, and verifies it by reading it back. The "decide" callback then chooses what happens to an existing
+// Commit finishes the copy, and verifies it by reading it back. The checkNewCopy callback then chooses what happens to an existing
 // file with the same name. Commit returns the results of outfile.Draft.Commit.
-func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.CheckResult, error)) (dated string, _ error) {
+func (w *Writer) Commit(ctx context.Context, checkNewCopy func(*Reader) (outfile.CheckResult, error)) (datedPath string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err
 	}
@@ -129,7 +129,7 @@ func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Check
 		}
 
 		r.Index = w.Index // restores the fields that are not written to the file, such as Lossy
-		return decide(r)
+		return checkNewCopy(r)
 	})
 }
 

@@ -66,16 +66,16 @@ type CustomerDepartureChecker struct {
 }
 
 // CheckEachCustomer visits the customers in passport order, starting after the given passport. It updates each customer's
-// absences, and calls fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with unchecked set.
+// absences, and calls fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with lookupFailed set.
 // CheckEachCustomer stops at the first error, and holds one page of customers in memory at a time.
-func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
+func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(customer registry.ID, lookupFailed bool) error) error {
 	for {
 		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
 		if err != nil {
 			return err
 		}
 
-		unchecked, err := d.checkPage(ctx, page)
+		lookupFailed, err := d.checkPage(ctx, page)
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, after 
 			if !e.Value.Customer {
 				continue
 			}
-			if err := fn(after, unchecked[i]); err != nil {
+			if err := fn(after, lookupFailed[i]); err != nil {
 				return err
 			}
 		}

@@ -88,7 +88,9 @@ func hashOfCode(code string) string {
 
 // InvitationJournalAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
 // cancellations and redemptions. Its first 12 characters are the invitation's ID.
-func InvitationJournalAlias(hash string) string { return rows.HashedAlias(rows.PrefixInvitation, hash) }
+func InvitationJournalAlias(codeHash string) string {
+	return rows.HashedAlias(rows.PrefixInvitation, codeHash)
+}
 
 const idLength = 12
 
@@ -170,13 +172,13 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 }
 
 // DropInvitation permanently invalidates a code, and deletes its profile.
-func DropInvitation(t *rows.Txn, hash string) {
-	t.Lock(rows.PrefixInvitation + hash)
-	unindex(t, hash)
-	t.Delete(rows.PrefixInvitation + hash)
-	t.Delete(rows.PrefixInvitationInfo + hash)
-	t.Delete(rows.PrefixInvitationID + invitationID(hash))
-	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationJournalAlias(hash)})
+func DropInvitation(t *rows.Txn, codeHash string) {
+	t.Lock(rows.PrefixInvitation + codeHash)
+	unindex(t, codeHash)
+	t.Delete(rows.PrefixInvitation + codeHash)
+	t.Delete(rows.PrefixInvitationInfo + codeHash)
+	t.Delete(rows.PrefixInvitationID + invitationID(codeHash))
+	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationJournalAlias(codeHash)})
 }
 
 // Invitations manages the stored invitations, and admits new customers.
@@ -210,8 +212,8 @@ func (is *Invitations) Each(ctx context.Context, fn func(Invitation) error) erro
 var errNoInvitation = grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
 
 // Cancel removes the invitation with this id, unless it was redeemed.
-func (is *Invitations) Cancel(ctx context.Context, id string) error {
-	hash, err := is.hashOf(ctx, strings.ToLower(strings.TrimSpace(id)))
+func (is *Invitations) Cancel(ctx context.Context, invitationID string) error {
+	hash, err := is.hashOf(ctx, strings.ToLower(strings.TrimSpace(invitationID)))
 	if err != nil {
 		return err
 	}
@@ -300,9 +302,9 @@ func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.A
 	return nil
 }
 
-// Redeem consumes the code of an invitation that carries folders, and returns those folders. The result "again" is true if this
+// Redeem consumes the code of an invitation that carries folders, and returns those folders. The result alreadyRedeemed is true if this
 // passport has already redeemed the code. Otherwise the caller must assign the folders in the same transaction.
-func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, again bool, _ error) {
+func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, alreadyRedeemed bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)
 	t.Lock(rows.PrefixStrandFolder)

@@ -62,12 +62,12 @@ func accountKey(label string) string {
 	return rows.PrefixInvitedAccount + rows.HashedAlias("account", label)
 }
 
-// Issue stores a new invitation. The run argument is a random ID that identifies one submission of a bulk invitation list. It is
+// Issue stores a new invitation. bulkRunID is a random ID that identifies one submission of a bulk invitation list. It is
 // empty for a single invitation.
-func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, valid time.Duration, run string) Invitation {
+func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, validFor time.Duration, bulkRunID string) Invitation {
 	now := is.Now()
 	hash := hashOfCode(code)
-	row := InvitationRow{Profile: r.Profile, Folders: r.Folders, Created: now.Unix(), Until: now.Add(valid).Unix()}
+	row := InvitationRow{Profile: r.Profile, Folders: r.Folders, Created: now.Unix(), Until: now.Add(validFor).Unix()}
 
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
@@ -81,8 +81,8 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	for _, folder := range r.Folders {
 		t.Put(rows.PrefixInvitedFolder+folder.Path, hash)
 	}
-	if run != "" {
-		t.Put(accountKey(r.Profile.Label), listedAccount{hash, run})
+	if bulkRunID != "" {
+		t.Put(accountKey(r.Profile.Label), listedAccount{hash, bulkRunID})
 	}
 	return row.toAPI(hash, now)
 }
@@ -100,7 +100,7 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 // MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an
 // earlier bulk run issued for it. It records that the current run has seen the account. It fails if the account appears twice in
 // this run, or if the invitation differs from r.
-func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
+func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, bulkRunID string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
 		return Invitation{}, false, nil
@@ -108,7 +108,7 @@ func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, 
 	earlier := row.toAPI(last.Hash, is.Now())
 
 	switch {
-	case last.Run == run:
+	case last.Run == bulkRunID:
 		return earlier, true, grant.Errorf(vault.Conflict, "the account is repeated from an earlier row: remove this row, "+
 			"or cancel the invitation %s and put the account's rows next to each other", earlier.ID)
 	case !r.matches(row) && row.By != "":
@@ -119,7 +119,7 @@ func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, 
 			`to replace it, run "dcann gate invitation cancel" first`, earlier.ID)
 	}
 
-	t.Put(accountKey(r.Profile.Label), listedAccount{last.Hash, run})
+	t.Put(accountKey(r.Profile.Label), listedAccount{last.Hash, bulkRunID})
 	return earlier, true, nil
 }
 

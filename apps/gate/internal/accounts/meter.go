@@ -44,16 +44,16 @@ type UsageMeter struct {
 
 type traffic struct{ sent, received int64 }
 
-func NewUsageMeter(s rows.Store, now, earliestNow func() time.Time) *UsageMeter {
-	return &UsageMeter{store: s, now: now, earliestNow: earliestNow, unsaved: map[registry.ID]traffic{}}
+func NewUsageMeter(s rows.Store, now, nowLowerBound func() time.Time) *UsageMeter {
+	return &UsageMeter{store: s, now: now, earliestNow: nowLowerBound, unsaved: map[registry.ID]traffic{}}
 }
 
 // Add adds to a customer's traffic counters in memory.
-func (m *UsageMeter) Add(holder registry.ID, sent, received int64) {
+func (m *UsageMeter) Add(holder registry.ID, bytesSent, bytesReceived int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	old := m.unsaved[holder]
-	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
+	m.unsaved[holder] = traffic{old.sent + bytesSent, old.received + bytesReceived}
 }
 
 // Save adds the in-memory counts to the current month's rows. After a failure, counts that were certainly not stored are kept for

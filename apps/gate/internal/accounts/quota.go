@@ -159,14 +159,14 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 }
 
 // AddFolderUsage updates the usage of a folder and of its holder's account, and stores both. It adds liveChange to the folder
-// and, unless the folder is in the trash, to the account's Live total. It adds heldChange to the account's Held total.
-func AddFolderUsage(t *rows.Txn, p rows.Folder, liveChange, heldChange rows.Usage) {
-	a := t.Account(p.Holder)
-	p.Usage.Add(1, liveChange)
-	a.Held.Add(1, heldChange)
-	if p.Deleted == "" {
+// and, unless the folder is in the trash, to the account's Live total. It adds withTrashChange to the account's Held total.
+func AddFolderUsage(t *rows.Txn, folder rows.Folder, liveChange, withTrashChange rows.Usage) {
+	a := t.Account(folder.Holder)
+	folder.Usage.Add(1, liveChange)
+	a.Held.Add(1, withTrashChange)
+	if folder.Deleted == "" {
 		a.Live.Add(1, liveChange)
 	}
-	t.Put(rows.PrefixStrandFolder+p.Path, p)
-	t.PutAccount(p.Holder, a)
+	t.Put(rows.PrefixStrandFolder+folder.Path, folder)
+	t.PutAccount(folder.Holder, a)
 }

@@ -77,8 +77,8 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 }
 
 // Migrate fills an empty store from the backup of a read-only gate, as gate.MigrateFromBackup describes.
-func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Result, error) {
-	f, err := os.Open(path)
+func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journalPath string) (Result, error) {
+	f, err := os.Open(journalPath)
 	if err != nil {
 		return Result{}, err
 	}
@@ -91,7 +91,7 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	if err != nil {
 		return Result{}, err
 	}
-	marker, err := rollback.ReadMarkerFile(path, id)
+	marker, err := rollback.ReadMarkerFile(journalPath, id)
 	if err != nil {
 		return Result{}, err
 	}

@@ -192,27 +192,27 @@ func (f WriterFunc) Write(b []byte) (int, error) { return f(b) }
 
 // RecordDamage adds the file with the given row key to the list of damaged files. It returns false if the file was replaced or
 // removed meanwhile. Store errors are only logged, because the damage will be found again.
-func (d *Tracker) RecordDamage(ctx context.Context, key, blob string, why Kind) (current bool) {
+func (d *Tracker) RecordDamage(ctx context.Context, rowKey, blobName string, kind Kind) (fileExists bool) {
 	var v FileVersion
 	var oldRow Row
 	err := d.Store.View(ctx, func(t *rows.Txn) error {
-		v, _, current = readVersion(t, key, blob)
-		t.Get(rows.PrefixDamage+key, &oldRow)
+		v, _, fileExists = readVersion(t, rowKey, blobName)
+		t.Get(rows.PrefixDamage+rowKey, &oldRow)
 		return nil
 	})
 
-	alreadyRecorded := oldRow.Blob == blob && oldRow.Why == why
-	if err == nil && (!current || alreadyRecorded) {
-		return current
+	alreadyRecorded := oldRow.Blob == blobName && oldRow.Why == kind
+	if err == nil && (!fileExists || alreadyRecorded) {
+		return fileExists
 	}
 
-	d.Log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
+	d.Log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blobName, "why", string(kind))
 	err = d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
-		t.Put(rows.PrefixDamage+key, Row{blob, why, d.Now().Unix()})
+		t.Put(rows.PrefixDamage+rowKey, Row{blobName, kind, d.Now().Unix()})
 		return nil
 	})
 	if err != nil {
-		d.Log.Error("a damaged file could not be added to the list of damaged files", "blob", blob, "error", err)
+		d.Log.Error("a damaged file could not be added to the list of damaged files", "blob", blobName, "error", err)
 	} else if oldRow.Why == "" {
 		d.count.Add(1)
 	}

@@ -50,10 +50,10 @@ type BackgroundIntegrityCheck struct {
 	rechecked time.Time     // when the damaged files were last checked
 }
 
-// NewBackgroundIntegrityCheck returns a check that reads all files once per period. The last argument is the ID of the gate's
+// NewBackgroundIntegrityCheck returns a check that reads all files once per period. journalID identifies the gate's
 // revocation journal.
-func NewBackgroundIntegrityCheck(d *Tracker, period time.Duration, journal string) *BackgroundIntegrityCheck {
-	s := &BackgroundIntegrityCheck{IntegrityCheck: NewIntegrityCheck(d), period: period, journal: journal, rechecked: d.Now()}
+func NewBackgroundIntegrityCheck(d *Tracker, period time.Duration, journalID string) *BackgroundIntegrityCheck {
+	s := &BackgroundIntegrityCheck{IntegrityCheck: NewIntegrityCheck(d), period: period, journal: journalID, rechecked: d.Now()}
 	s.pace = paceFor(rows.Usage{}, period)
 	return s
 }

@@ -85,12 +85,12 @@ func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
 }
 
 // DrainQueue handles all erasures in a queue immediately, without throttling.
-func (c *Cleanup) DrainQueue(ctx context.Context, queue string) error {
-	batch, err := c.load(ctx, queue, "")
+func (c *Cleanup) DrainQueue(ctx context.Context, queuePrefix string) error {
+	batch, err := c.load(ctx, queuePrefix, "")
 	if err != nil {
 		return err
 	}
-	return storewalk.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
+	return storewalk.RunStages(ctx, c.bind(queuePrefix, func(context.Context) (erasureBatch, error) { return batch, nil }))
 }
 
 // bind returns a queue's cleanup stages as storewalk stages. Each stage gets its batch of erasures from the load callback.

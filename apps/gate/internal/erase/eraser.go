@@ -36,7 +36,7 @@ type Eraser struct {
 //
 // If the error is grants.ErrUndecided, the files are deleted, but the grants and the empty folders remain until a job can verify
 // the passport with its registry.
-func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
+func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (wasCustomer bool, _ error) {
 	err := er.MarkErasureStarted(ctx, passport)
 	if errors.Is(err, vault.NotFound) {
 		return false, nil
@@ -127,15 +127,15 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 }
 
 // EraseUnknown erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's
-// reserved folders, and queues its orphaned files for deletion. If search is set, it first scans for orphans, and queues nothing
-// if it finds none.
-func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search bool) (found bool, _ error) {
-	found, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
+// reserved folders, and queues its orphaned files for deletion. If scanForOrphans is set, it scans first, and queues nothing if
+// it finds no orphans.
+func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanForOrphans bool) (hadData bool, _ error) {
+	hadData, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if err != nil {
-		return found, err
+		return hadData, err
 	}
 
-	if search && !found {
+	if scanForOrphans && !hadData {
 		origin := files.StorageOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
 		orphans, err := er.Orphans.Find(ctx, origin.Matches)
 		if errors.Is(err, errors.ErrUnsupported) { // orphans cannot be found at an upstream that cannot be listed
@@ -144,10 +144,10 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 		if len(orphans) == 0 {
 			return false, err
 		}
-		found = true
+		hadData = true
 	}
 
-	return found, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
+	return hadData, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		Enqueue(t, rows.PrefixErasedFiles, QueuedErasure{Customer: rows.PassportAlias(passport)}, er.Now())
 		return nil
 	})

@@ -74,12 +74,12 @@ type QueuedErasure struct {
 func (w *QueuedErasure) FailClosed() { *w = QueuedErasure{} }
 
 // Enqueue adds an erasure to the cleanup queue with the given key prefix.
-func Enqueue(t *rows.Txn, queue string, w QueuedErasure, now time.Time) {
+func Enqueue(t *rows.Txn, queuePrefix string, erasure QueuedErasure, now time.Time) {
 	var storeRow rows.StoreInfo
 	t.Get(rows.KeyGate, &storeRow)
-	w.Time = now.Unix()
-	w.Restored = storeRow.Restored
-	t.Put(queue+rows.TimeKey(now)+rows.RandomName()[:8], w)
+	erasure.Time = now.Unix()
+	erasure.Restored = storeRow.Restored
+	t.Put(queuePrefix+rows.TimeKey(now)+rows.RandomName()[:8], erasure)
 }
 
 func (e erasure) run(ctx context.Context) error {

@@ -80,12 +80,12 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 
 // DeleteFolder deletes a customer's folder from the upstream. Without an upstream it does nothing, because each blob has its own
 // deletion job. It ignores ErrFilesMayRemain: a retry would not help, and UpstreamFolders.CheckFilesErased reports such folders.
-func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
+func (d *Deleter) DeleteFolder(ctx context.Context, folder rows.Folder) error {
 	if !d.UsesUpstream() {
 		return nil
 	}
 
-	err := d.ifAllowed(ctx, func() error { return d.backend.ClearFolder(ctx, p) })
+	err := d.ifAllowed(ctx, func() error { return d.backend.ClearFolder(ctx, folder) })
 	if errors.Is(err, ErrFilesMayRemain) {
 		return nil
 	}
@@ -94,13 +94,13 @@ func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
 
 // CheckEmpty reports whether a folder has no files. At an upstream, the gate must be allowed to delete, because listing the
 // folder also deletes old scratch files.
-func (d *Deleter) CheckEmpty(ctx context.Context, p rows.Folder) (empty bool, _ error) {
+func (d *Deleter) CheckEmpty(ctx context.Context, folder rows.Folder) (empty bool, _ error) {
 	if !d.UsesUpstream() {
-		return d.backend.isEmpty(ctx, p)
+		return d.backend.isEmpty(ctx, folder)
 	}
 
 	err := d.ifAllowed(ctx, func() (err error) {
-		empty, err = d.backend.isEmpty(ctx, p)
+		empty, err = d.backend.isEmpty(ctx, folder)
 		return err
 	})
 	return empty, err

@@ -31,44 +31,44 @@ type Service struct {
 // AppendLimits bound what a company may add under one grant.
 type AppendLimits struct{ Files, Bytes int64 }
 
-// Locate returns the file or subfolder that a route names in one of the holder's own folders.
-func (fs *Service) Locate(ctx context.Context, holder registry.ID, route string) (at rows.FileLocation, _ error) {
+// Locate returns the file or subfolder that filePath names in one of the holder's own folders.
+func (fs *Service) Locate(ctx context.Context, holder registry.ID, filePath string) (location rows.FileLocation, _ error) {
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
-		for path := range rows.PathPrefixes(route) {
+		for path := range rows.PathPrefixes(filePath) {
 			if _, ok := t.FolderOf(holder, path); ok {
-				at, err = rows.LocateFile(holder, path, route)
+				location, err = rows.LocateFile(holder, path, filePath)
 				return err
 			}
 		}
 		return rows.ErrNotYourFolder
 	})
-	return at, err
+	return location, err
 }
 
 // Append stores a company's upload as a new file, and generates a file name if none is given. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *Service) Append(ctx context.Context, a *grants.Access, name string,
+func (fs *Service) Append(ctx context.Context, access *grants.Access, fileName string,
 	body *uploads.Upload) (at rows.FileLocation, receipt string, _ error) {
 	limits := fs.Limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
-	if a.Row.Appended.Files >= limits.Files {
+	if access.Row.Appended.Files >= limits.Files {
 		return at, "", usedUp
 	}
-	if err := body.LimitSize(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
+	if err := body.LimitSize(limits.Bytes-access.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.SetAccessChecks(fs.Access.NewReauthorizationFuncs(ctx, a)) // aborts the upload if the grant ends
+	body.SetAccessChecks(fs.Access.NewReauthorizationFuncs(ctx, access)) // aborts the upload if the grant ends
 
-	if name == "" {
-		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.FileExtension()
+	if fileName == "" {
+		fileName = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.FileExtension()
 	}
-	at = rows.FileLocation{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
+	at = rows.FileLocation{Holder: access.Row.Content.Iss, Path: access.Facts.Path, Name: fileName}
 	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) }); err != nil {
 		return at, "", err
 	}
 
-	receipt, err := fs.addWithReceipt(ctx, a, at, body, usedUp)
+	receipt, err := fs.addWithReceipt(ctx, access, at, body, usedUp)
 	err = body.UnderlyingError(err)
 
 	// The company must not learn how much the holder stores, or the names of the holder's other files.
@@ -121,15 +121,15 @@ func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 	return receipt, err
 }
 
-// Remove permanently removes the file at a route, whichever holder owns it.
-func (fs *Service) Remove(ctx context.Context, route string) error {
+// Remove permanently removes the file at filePath, whichever holder owns it.
+func (fs *Service) Remove(ctx context.Context, filePath string) error {
 	var at rows.FileLocation
-	route = strings.TrimPrefix(route, "/")
+	filePath = strings.TrimPrefix(filePath, "/")
 
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
-		for path := range rows.PathPrefixes(route) {
+		for path := range rows.PathPrefixes(filePath) {
 			if p := (rows.Folder{}); t.Get(rows.PrefixStrandFolder+path, &p) {
-				at, err = rows.LocateFile(p.Holder, path, route)
+				at, err = rows.LocateFile(p.Holder, path, filePath)
 				return err
 			}
 		}
@@ -138,9 +138,9 @@ func (fs *Service) Remove(ctx context.Context, route string) error {
 	if err != nil {
 		return err
 	}
-	if at.IsFolder() { // also true if the route is in no customer's folder
+	if at.IsFolder() { // also true if filePath is in no customer's folder
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
-			"a slash and a file name", route)
+			"a slash and a file name", filePath)
 	}
 
 	if at, err = ResolveUnicodeName(ctx, fs.Backend, at); err != nil {

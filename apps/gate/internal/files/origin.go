@@ -45,8 +45,8 @@ func StorageOwnerFor(t *rows.Txn, provider, holder registry.ID) StorageOwner {
 func (o StorageOwner) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
 // Matches reports whether a name encodes this owner.
-func (o StorageOwner) Matches(name string) bool {
-	return storage.CheckBlobName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
+func (o StorageOwner) Matches(blobName string) bool {
+	return storage.CheckBlobName(blobName) == nil && strings.HasPrefix(blobName, o.extend(blobName[:randomChars]))
 }
 
 // extend appends the hash of each field to the random characters in name, and stops at the first empty field.
@@ -79,31 +79,31 @@ func NewStorageOwnerSet(provider registry.ID) StorageOwnerSet {
 func (s StorageOwnerSet) Empty() bool { return len(s.periods) == 0 }
 
 // Add adds an owner with the given StorageOwner.Customer and StorageOwner.Period. An empty period matches any period.
-func (s StorageOwnerSet) Add(customer, period string) {
-	s.periods[customer] = append(s.periods[customer], period)
+func (s StorageOwnerSet) Add(customerAlias, period string) {
+	s.periods[customerAlias] = append(s.periods[customerAlias], period)
 }
 
 // Matches reports whether a name encodes one of the owners. Each name has its own salt, so every call computes one hash per
 // customer. That loop is hot, so it avoids allocations.
-func (s StorageOwnerSet) Matches(name string) bool {
-	if !(StorageOwner{Provider: s.provider}).Matches(name) {
+func (s StorageOwnerSet) Matches(blobName string) bool {
+	if !(StorageOwner{Provider: s.provider}).Matches(blobName) {
 		return false
 	}
 
 	const start = randomChars + providerChars
-	input := []byte(originDomain + name[:start] + string(s.provider))
+	input := []byte(originDomain + blobName[:start] + string(s.provider))
 	shared := len(input)
 	var encoded [8]byte
 	for customer, periods := range s.periods {
 		input = append(input[:shared], customer...)
 		sum := sha256.Sum256(input)
 		nameEncoding.Encode(encoded[:], sum[:5])
-		if string(encoded[:customerChars]) != name[start:start+customerChars] {
+		if string(encoded[:customerChars]) != blobName[start:start+customerChars] {
 			continue
 		}
 
 		for _, period := range periods {
-			if (StorageOwner{s.provider, customer, period}).Matches(name) {
+			if (StorageOwner{s.provider, customer, period}).Matches(blobName) {
 				return true
 			}
 		}

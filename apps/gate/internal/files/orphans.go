@@ -125,7 +125,7 @@ func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool)
 
 // FindAmong returns those of the given names that are orphans, sorted. The names must come from a listing made before the call. A
 // row is written before its blob or folder, so each listed new upload already has its row, and is never mistaken for an orphan.
-func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (found []Orphan, _ error) {
+func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (orphans []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -139,9 +139,9 @@ func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (found []O
 	}
 
 	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
-		found = append(found, Orphan{name, StorageOwner{Provider: o.Provider}.Matches(path.Base(name))})
+		orphans = append(orphans, Orphan{name, StorageOwner{Provider: o.Provider}.Matches(path.Base(name))})
 	}
-	return found, nil
+	return orphans, nil
 }
 
 // FindByPassport returns the orphans of a passport, or all orphans if passport is empty.

@@ -19,15 +19,15 @@ import (
 // covers a name.
 
 // ServeOnlyGrantedShapes serves a GET or HEAD under a grant that is limited to certain shapes (record types). Files outside the
-// permission p appear not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be
+// permission appear not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be
 // filtered.
-func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, p grant.Permission) error {
+func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, permission grant.Permission) error {
 	ctx := r.Context()
 	if !at.IsFolder() {
-		if !p.Shows(at.Name) {
+		if !permission.Shows(at.Name) {
 			return rows.ErrNoFile
 		}
-		// Check the exact name, because a storage server that ignores case could serve a file that p does not cover.
+		// Check the exact name, because a storage server that ignores case could serve a file that the permission does not cover.
 		exact, err := backend.hasExactName(ctx, at)
 		if err != nil {
 			return err
@@ -45,9 +45,9 @@ func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Back
 
 	var l vault.Listing
 	if at.Name == "" {
-		l, err = listShapes(ctx, backend, at, p, q)
+		l, err = listShapes(ctx, backend, at, permission, q)
 	} else {
-		l, err = listShapeFolder(ctx, backend, at, p, q)
+		l, err = listShapeFolder(ctx, backend, at, permission, q)
 	}
 	if err != nil {
 		return err
@@ -98,23 +98,23 @@ func listShapes(ctx context.Context, backend Backend, at rows.FileLocation, p gr
 
 // GenerateRecordFileName returns a new file name for appended records, built from the shape (record type) and month in the request's
 // query. It returns "" if neither the query nor the grant has a shape.
-func GenerateRecordFileName(query url.Values, p grant.Permission) (string, error) {
+func GenerateRecordFileName(query url.Values, permission grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"
 
 	switch {
-	case len(p.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):
+	case len(permission.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):
 		return "", nil
 	case !registry.ValidLabel(shape) || !grant.ValidMonth(month):
 		return "", grant.Errorf(vault.Invalid, "the query parameter 'shape' (%.40q) or 'month' (%.16q) is missing or invalid: "+
 			"expected a query such as ?shape=purchase&month=2026-03",
 			shape, month)
-	case len(p.Shapes) > 0 && !slices.Contains(p.Shapes, shape):
-		return "", grant.Errorf(grant.OutsideGrant, "the grant is for the shapes %v, and not for %s", p.Shapes, shape)
-	case !p.Shows(name):
+	case len(permission.Shapes) > 0 && !slices.Contains(permission.Shapes, shape):
+		return "", grant.Errorf(grant.OutsideGrant, "the grant is for the shapes %v, and not for %s", permission.Shapes, shape)
+	case !permission.Shows(name):
 		return "", grant.Errorf(grant.OutsideGrant, "the grant covers records from the month %s on, and %s is earlier",
-			p.Since, month)
+			permission.Since, month)
 	}
 	return name, nil
 }

@@ -36,12 +36,12 @@ const maxFolders = 16
 const maxFolderRows = 10 * rows.PageSize
 
 // ExpectedUpstreamFolders returns up to maxFolders folders that the upstream should have.
-func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
+func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (folders []string, _ error) {
 	err := s.View(ctx, func(t *rows.Txn) error {
 		lossAcceptedUntil := t.FileLossAcceptedAt()
 		scanned := 0
-		for after := ""; len(known) < maxFolders && scanned < maxFolderRows; {
-			next := rows.Scan[int64](t, rows.PrefixFolderSeen, after, maxFolders-len(known))
+		for after := ""; len(folders) < maxFolders && scanned < maxFolderRows; {
+			next := rows.Scan[int64](t, rows.PrefixFolderSeen, after, maxFolders-len(folders))
 			if len(next) == 0 {
 				break
 			}
@@ -52,13 +52,13 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string,
 				var p rows.Folder
 				after = e.Key
 				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixStrandFolder+e.Key, &p) && p.Deleted == "" {
-					known = append(known, t.UpstreamFolder(e.Key))
+					folders = append(folders, t.UpstreamFolder(e.Key))
 				}
 			}
 		}
 		return nil
 	})
-	return known, err
+	return folders, err
 }
 
 // verify returns rollback.ErrDataMissing if the upstream has none of the known folders. Call it before a write, and before
@@ -95,10 +95,10 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 // RecordFolderExistence updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored,
 // because the next call tries again.
 //
-// The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion.
+// The argument expectedToExist is the caller's guess: true after an upload, for example, and false after a deletion.
 // RecordFolderExistence is called after ordinary requests, so it queries the upstream only if the record differs from that guess.
 // It always records the upstream's response, never the guess.
-func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.FileLocation, expected bool) {
+func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.FileLocation, expectedToExist bool) {
 	var known bool
 	var folder string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
@@ -107,7 +107,7 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 		folder = t.UpstreamFolder(at.Path)
 		return nil
 	})
-	if err != nil || known == expected {
+	if err != nil || known == expectedToExist {
 		return // the record matches the caller's guess, so skip the query
 	}
 

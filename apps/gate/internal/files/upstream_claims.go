@@ -16,11 +16,11 @@ import (
 // This file handles upstream folders whose rows a restore has lost or brought back. See rows/claims.go.
 
 // IsFolderOwnerUncertain reports whether a claimed upstream folder may have passed to another customer. That is possible if a
-// revocation journal was lost after the claim was last recorded. The argument "created" is the folder's creation time, or 0.
-func IsFolderOwnerUncertain(t *rows.Txn, c rows.FolderClaim, created int64) bool {
+// revocation journal was lost after the claim was last recorded. The argument createdUnix is the folder's creation time, or 0.
+func IsFolderOwnerUncertain(t *rows.Txn, claim rows.FolderClaim, createdUnix int64) bool {
 	journalMissed := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()
-	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
-	return c.State == rows.ClaimUncertain || journalMissed != 0 && lastRecord <= journalMissed
+	lastRecord := max(createdUnix, time.UnixMicro(claim.Counter).Unix())
+	return claim.State == rows.ClaimUncertain || journalMissed != 0 && lastRecord <= journalMissed
 }
 
 // reservedClaims returns the claims that reserve a folder for a passport.

@@ -13,14 +13,14 @@ import (
 // incomplete, a file may be left behind, but it is never destroyed.
 
 // RemoveCopiedFiles deletes the named files, which a move has copied to another vault, from a folder at the upstream.
-func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, names []string) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
+func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folder, fileNames []string) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(moved.Path) })
 	if err != nil {
 		return err
 	}
 
 	var stored []string
-	for _, name := range names {
+	for _, name := range fileNames {
 		if err := vault.CheckName(name); err != nil {
 			return err
 		}
@@ -28,7 +28,7 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, n
 	}
 
 	// The folder may vanish with its last file, and the verify method must not mistake that for a lost disk.
-	if err := u.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + p.Path}); err != nil {
+	if err := u.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + moved.Path}); err != nil {
 		return err
 	}
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
@@ -36,8 +36,8 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, n
 
 // CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error only if the
 // wallet claims to have copied everything and the folder is not yet deleted. In all other cases they are just logged.
-func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, p rows.Folder, copied vault.Copied) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
+func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, moved rows.Folder, copied vault.Copied) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(moved.Path) })
 	if err != nil {
 		return err
 	}
@@ -46,12 +46,12 @@ func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, p rows.Folder,
 	if err != nil || !left {
 		return wrapUpstreamError(err)
 	}
-	if copied == vault.CopiedAll && p.Deleted == "" {
+	if copied == vault.CopiedAll && moved.Deleted == "" {
 		return grant.Errorf(vault.Precondition, "the old folder was kept, because it lists files that the move has not copied: "+
 			"repeat this step")
 	}
 
 	u.Tester.log.Warn("a move has left files at the upstream: they stay until the customer is erased",
-		"place", p.Path, "customer", rows.PassportAlias(p.Holder))
+		"place", moved.Path, "customer", rows.PassportAlias(moved.Holder))
 	return nil
 }

@@ -178,10 +178,10 @@ func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) erro
 // CheckDeletionAllowed is like CheckMoveAllowed, but for a holder's deletion of a folder. If the upstream is too full to be
 // tested, only a deletion that ends a move is refused, because a move relies on complete listings. If the upstream has no
 // listings at all, deletion is allowed, because no move can have relied on them.
-func (u UpstreamFolders) CheckDeletionAllowed(ctx context.Context, p rows.Folder) error {
-	err := u.resultForHolder(ctx, p.Path)
+func (u UpstreamFolders) CheckDeletionAllowed(ctx context.Context, folder rows.Folder) error {
+	err := u.resultForHolder(ctx, folder.Path)
 	switch {
-	case errors.Is(err, upstream.ErrNoScratch) && p.To != nil:
+	case errors.Is(err, upstream.ErrNoScratch) && folder.To != nil:
 		return errUntested
 	case errors.Is(err, upstream.ErrNoScratch), errors.Is(err, upstream.ErrNoListing):
 		return nil

@@ -104,30 +104,30 @@ func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error)
 	return err
 }
 
-// RequireActivePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the
+// RequireActivePassport returns an error unless the registry proves that the passport is active. No proof is needed if the
 // passport already has the folder. This exception lets the provider confirm a folder's owner even for a closed passport, as an
 // erasure may require after a restore.
-func (ps *Service) RequireActivePassport(ctx context.Context, id registry.ID, folder string) error {
-	if _, err := registry.ParseID(string(id)); err != nil {
+func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.ID, folder string) error {
+	if _, err := registry.ParseID(string(passport)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
 
-	has, err := rows.Query(ctx, ps.Store, func(t *rows.Txn) bool { return hasFolder(t, id, strings.Trim(folder, "/")) })
+	has, err := rows.Query(ctx, ps.Store, func(t *rows.Txn) bool { return hasFolder(t, passport, strings.Trim(folder, "/")) })
 	if has || err != nil {
 		return err
 	}
 
-	holder := ps.Lookups.GetFresh(ctx, id)
+	holder := ps.Lookups.GetFresh(ctx, passport)
 	switch err := lookups.RequireProved(holder.Party); {
 	case err != nil:
 		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
-			ps.Lookups.AddFailureCause(id, err))
+			ps.Lookups.AddFailureCause(passport, err))
 	case holder.Closed:
-		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", id)
+		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", passport)
 	case holder.IsGone():
-		return grant.Errorf(vault.NotFound, "no folder was assigned, because the registry has no passport %s: check its spelling", id)
+		return grant.Errorf(vault.NotFound, "no folder was assigned, because the registry has no passport %s: check its spelling", passport)
 	case holder.Record.Kind != registry.Passport:
-		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", id)
+		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", passport)
 	}
 	return nil
 }
@@ -141,15 +141,15 @@ func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
 
 // Assign gives a passport a folder at a location that the provider chooses. It is idempotent.
-func (ps *Service) Assign(ctx context.Context, passport registry.ID, id, folder string) (Assignment, error) {
+func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, folder string) (Assignment, error) {
 	folder = strings.Trim(folder, "/")
-	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
+	if err := cmp.Or(CheckID(strandID), checkFolder(folder)); err != nil {
 		return Assignment{}, err
 	}
 
 	var path string
 	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) (err error) {
-		path, err = ps.assign(t, passport, id, folder)
+		path, err = ps.assign(t, passport, strandID, folder)
 		return err
 	})
 	return Assignment{Path: path, Folder: folder}, err

@@ -52,7 +52,7 @@ func CheckID(id string) error {
 }
 
 // Create returns the holder's folder with this ID. If there is none, it creates one at a random path.
-func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, id string,
+func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, strandID string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
 	if vault.HasFolders(r.Invitation) { // only wallets up to 0.21.0 send such a code here
 		return vault.Place{}, false, grant.Errorf(vault.Invalid, `%s: upgrade your wallet, and redeem it with "dcann vault join CODE", `+
@@ -61,15 +61,15 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, i
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}
-	if err := ps.Moves.allow(ctx, holder.ID, id, r); err != nil {
+	if err := ps.Moves.allow(ctx, holder.ID, strandID, r); err != nil {
 		return vault.Place{}, false, err
 	}
 
-	p := rows.Folder{Holder: holder.ID, ID: id, Path: rows.GeneratedPathPrefix + "/" + rows.RandomName()}
+	p := rows.Folder{Holder: holder.ID, ID: strandID, Path: rows.GeneratedPathPrefix + "/" + rows.RandomName()}
 	created = true
 	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		for _, old := range t.FoldersOf(holder.ID) {
-			if old.ID == id && old.Deleted == "" {
+			if old.ID == strandID && old.Deleted == "" {
 				p = old
 				created = false
 				return ps.Moves.applyRequest(t, &p, r)
@@ -134,14 +134,14 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 
 // StoreDisclosure stores the disclosure of a folder's strand, and submits an acceptance if the strand is public. The caller
 // passes the disclosure both parsed and as text.
-func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.ResolvedRecord, id string, d registry.Disclosure,
-	text string) (vault.Place, error) {
+func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.ResolvedRecord, strandID string, d registry.Disclosure,
+	disclosureText string) (vault.Place, error) {
 	var p rows.Folder
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
 	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		var ok bool
 		p, ok = t.FolderOf(holder.ID, d.Strand.Path)
-		if !ok || p.ID != id {
+		if !ok || p.ID != strandID {
 			return rows.ErrNotYourFolder
 		}
 
@@ -156,7 +156,7 @@ func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.Resolved
 			t.ScheduleJob(ps.Now().Add(time.Minute), rows.JobAccept, p.Path)
 		}
 
-		return ps.addDisclosure(t, &p, holder, strand, text)
+		return ps.addDisclosure(t, &p, holder, strand, disclosureText)
 	})
 	if err == nil {
 		err = ps.Acceptor.accept(ctx, holder, &p)
@@ -213,7 +213,7 @@ func (ps *Service) SubmitAcceptance(ctx context.Context, path string) error {
 // Delete deletes a holder's folder. It succeeds even if the holder has no such folder, and so reveals nothing about other
 // holders' folders. The argument "copied" is set only if the deletion ends a move. Such a deletion removes no file at an
 // upstream: see RemoveCopiedFiles.
-func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
+func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, path string, copied vault.Copied) error {
 	var p rows.Folder
 	var keepFolder bool
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
@@ -223,7 +223,7 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path stri
 		}
 		return nil
 	})
-	if err != nil || p.Holder != holder || p.ID != id || keepFolder {
+	if err != nil || p.Holder != holder || p.ID != strandID || keepFolder {
 		return err
 	}
 	if err := ps.Moves.Folders.CheckDeletionAllowed(ctx, p); err != nil {

@@ -118,8 +118,8 @@ func (ms *MoveService) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) er
 
 // ApplyStep applies one step of a move to an existing folder. It holds the holder's lock, which every write also takes to commit.
 // No write can therefore be acknowledged after the folder is frozen.
-func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, id string, r vault.PlaceRequest) (vault.Place, error) {
-	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
+func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, strandID string, r vault.PlaceRequest) (vault.Place, error) {
+	if err := ms.allow(ctx, holder.ID, strandID, r); err != nil {
 		return vault.Place{}, err
 	}
 
@@ -127,7 +127,7 @@ func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRe
 	err := ms.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		var ok bool
 		p, ok = t.FolderOf(holder.ID, r.Path)
-		if !ok || p.ID != id {
+		if !ok || p.ID != strandID {
 			return rows.ErrNotYourFolder
 		}
 
@@ -173,7 +173,7 @@ func (ms *MoveService) allow(ctx context.Context, holder registry.ID, id string,
 
 // RemoveCopiedFiles deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
 // names. Without an upstream it deletes nothing, since the files go into the trash with their folder.
-func (ms *MoveService) RemoveCopiedFiles(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
+func (ms *MoveService) RemoveCopiedFiles(ctx context.Context, holder registry.ID, strandID string, r vault.CopiedFiles) ([]string, error) {
 	if len(r.Names) > vault.MaxCopied {
 		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
 	}
@@ -182,7 +182,7 @@ func (ms *MoveService) RemoveCopiedFiles(ctx context.Context, holder registry.ID
 	if _, err := ms.Store.Read(ctx, rows.PrefixStrandFolder+r.Path, &p); err != nil {
 		return nil, err
 	}
-	if !p.BelongsTo(holder) || p.ID != id {
+	if !p.BelongsTo(holder) || p.ID != strandID {
 		return nil, rows.ErrNotYourFolder
 	}
 	if !ms.Upstream {

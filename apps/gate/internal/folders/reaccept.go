@@ -141,10 +141,10 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. The argument "own" is the
-// provider's record.
-func (r *AcceptanceRenewer) Warnings(ctx context.Context, own *lookups.ResolvedRecord) []string {
-	thefts := theftsOf(own.OrgKeyring)
+// Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. It is passed the
+// provider's own record.
+func (r *AcceptanceRenewer) Warnings(ctx context.Context, provider *lookups.ResolvedRecord) []string {
+	thefts := theftsOf(provider.OrgKeyring)
 	if thefts == "" {
 		return nil
 	}

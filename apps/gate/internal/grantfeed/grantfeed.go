@@ -33,8 +33,8 @@ type Feed struct {
 
 // ProcessPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure
 // the row is kept, and ProcessAllPendingChanges retries it.
-func (nf *Feed) ProcessPendingChanges(ctx context.Context, key string, _ <-chan struct{}) {
-	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
+func (nf *Feed) ProcessPendingChanges(ctx context.Context, rowKey string, _ <-chan struct{}) {
+	if err := nf.count(ctx, rowKey); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
 	timeutil.Sleep(ctx, noticeGap) // coalesces the many writes of an import
@@ -115,8 +115,8 @@ const maxChanges = 100
 
 // List returns the page of a company's grant feed that follows a cursor. If the store has lost writes since the cursor was
 // issued, the feed is reset. It then restarts from the beginning, because a client may respond to a reset by discarding its copy.
-// If shortRewind is set and the start of the lost period is known, the feed rewinds only to that start.
-func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
+// If rewindOnlyToLoss is set and the start of the lost period is known, the feed rewinds only to that start.
+func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
 	read := func(t *rows.Txn) error {
@@ -128,44 +128,44 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 		restoredSince := cursor.restored != "" && cursor.restored != restored
 		receiptLost := cursor.receipt != "" && !t.Get(receipts+"/"+cursor.receipt, new(rows.RawValue))
 		changeLost := cursor.change > rows.TimeKey(time.UnixMicro(newest))
-		n = vault.News{Reset: restoredSince || receiptLost || changeLost}
+		page = vault.News{Reset: restoredSince || receiptLost || changeLost}
 
 		switch {
-		case restoredSince && shortRewind:
+		case restoredSince && rewindOnlyToLoss:
 			cursor = rewind(t, company, cursor, receiptLost)
 			cursor.change = min(cursor.change, rows.TimeKey(time.UnixMicro(newest)))
-		case n.Reset:
+		case page.Reset:
 			cursor = Cursor{}
 		}
 
 		// After a partial rewind, return the new cursor without any receipts. Clients assume that a page with Reset set starts at
 		// each grant's first receipt, so they would report gaps if it held only later ones.
-		if n.Reset && cursor.receipt != "" {
-			n.Next = cursor.receipt + "." + cursor.change + "." + restored
-			n.More = true
+		if page.Reset && cursor.receipt != "" {
+			page.Next = cursor.receipt + "." + cursor.change + "." + restored
+			page.More = true
 			return nil
 		}
 
 		for _, e := range rows.Scan[string](t, receipts+"/", cursor.receipt, rows.PageSize) {
-			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
+			page.Receipts = append(page.Receipts, vault.ReceiptLine{Cursor: e.Key, Receipt: e.Value})
 			cursor.receipt = e.Key
 			if origin, ok := originOf(t, e.Value); ok {
-				n.Origins = append(n.Origins, origin)
+				page.Origins = append(page.Origins, origin)
 			}
 		}
 
 		for _, e := range rows.Scan[vault.Change](t, changed+"/", cursor.change, maxChanges) {
-			n.Changed = append(n.Changed, e.Value)
+			page.Changed = append(page.Changed, e.Value)
 			cursor.change = e.Key
 		}
 
-		n.Next = cursor.receipt + "." + cursor.change + "." + restored
-		n.More = len(n.Receipts) == rows.PageSize || len(n.Changed) == maxChanges
+		page.Next = cursor.receipt + "." + cursor.change + "." + restored
+		page.More = len(page.Receipts) == rows.PageSize || len(page.Changed) == maxChanges
 		return nil
 	}
 
 	err := nf.Guard.ReadFromVerifiedStore(ctx, func() error { return nf.Store.View(ctx, read) })
-	return n, err
+	return page, err
 }
 
 // clockMargin allows for clock skew: the clock that timestamps receipts after a restore may be this far behind the clock that

@@ -53,9 +53,9 @@ type NotifierOptions struct {
 
 // NewNotifier returns a notifier. The given function looks up a company's registry record, which has the company's domain. The
 // caller must call Close.
-func NewNotifier(c NotifierOptions, record func(context.Context, registry.ID) grant.Party) *Notifier {
+func NewNotifier(c NotifierOptions, lookUpCompany func(context.Context, registry.ID) grant.Party) *Notifier {
 	return &Notifier{
-		record:    record,
+		record:    lookUpCompany,
 		provider:  c.Provider,
 		now:       c.Now,
 		log:       c.Log,

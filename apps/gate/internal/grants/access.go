@@ -45,11 +45,11 @@ type Access struct {
 	Facts grant.Facts
 }
 
-// Authorize checks an action on one strand of a grant. The choose callback picks the strand's path from the grant's paths. If the
-// action is empty, Authorize checks only that the grant is valid. The key is the public key with which the client obtained its
+// Authorize checks an action on one strand of a grant. The choosePath callback picks the strand's path from the grant's paths. If the
+// action is empty, Authorize checks only that the grant is valid. tokenKey is the public key with which the client obtained its
 // token.
-func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
-	choose func(paths []string) string) (*Access, error) {
+func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, tokenKey jws.Multikey, action grant.Action,
+	choosePath func(paths []string) string) (*Access, error) {
 	if held := ac.BlockErr.Load(); held != nil {
 		return nil, *held
 	}
@@ -60,13 +60,13 @@ func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, key jws
 	var holder rows.Account
 
 	gather := func(t *rows.Txn) error {
-		*a = Access{Name: name, Facts: grant.Facts{Now: ac.Now(), Action: action, TokenKey: key}}
+		*a = Access{Name: name, Facts: grant.Facts{Now: ac.Now(), Action: action, TokenKey: tokenKey}}
 		if !rows.GetCached(t, rows.PrefixGrant+string(name), &a.Row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 
 		f.Deposit = ac.Guard.EffectiveGrantState(name, &a.Row)
-		f.Path = choose(content.Paths)
+		f.Path = choosePath(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
 		}
@@ -113,11 +113,11 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// NewGrantPathMatcher returns a "choose" callback for Authorize. The callback picks the grant path that contains the route.
-func NewGrantPathMatcher(route string) func([]string) string {
+// NewGrantPathMatcher returns a choosePath callback for Authorize. It picks the grant path that contains filePath.
+func NewGrantPathMatcher(filePath string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
-			if rest, ok := strings.CutPrefix(route, path); ok && strings.HasPrefix(rest, "/") {
+			if rest, ok := strings.CutPrefix(filePath, path); ok && strings.HasPrefix(rest, "/") {
 				return path
 			}
 		}
@@ -132,11 +132,11 @@ var ErrNoToken = grant.Errorf(vault.Unauthorised,
 // maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
 const maxOpenGrants = 8
 
-// AuthorizeAnonymousRead finds an open grant (a grant to anyone) that allows reading the route without a token.
-func (ac *AccessChecker) AuthorizeAnonymousRead(ctx context.Context, route string) (*Access, error) {
+// AuthorizeAnonymousRead finds an open grant (a grant to anyone) that allows reading filePath without a token.
+func (ac *AccessChecker) AuthorizeAnonymousRead(ctx context.Context, filePath string) (*Access, error) {
 	var open []rows.KeyValue[rows.RawValue]
 	err := ac.Store.View(ctx, func(t *rows.Txn) error {
-		for path := range rows.PathPrefixes(route) {
+		for path := range rows.PathPrefixes(filePath) {
 			if len(open) == 0 && registry.ValidPath(path) {
 				open = rows.Scan[rows.RawValue](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
 			}
@@ -150,7 +150,7 @@ func (ac *AccessChecker) AuthorizeAnonymousRead(ctx context.Context, route strin
 	refusal := error(ErrNoToken)
 	for _, e := range open {
 		const noTokenKey = ""
-		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, NewGrantPathMatcher(route))
+		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, NewGrantPathMatcher(filePath))
 		if err == nil {
 			return a, nil
 		}
@@ -250,12 +250,12 @@ func (ac *AccessChecker) signRead(ctx context.Context, a *Access) error {
 
 // NewReauthorizationFuncs returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
 // has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
-func (ac *AccessChecker) NewReauthorizationFuncs(ctx context.Context, a *Access) (ended, allowed func() error) {
+func (ac *AccessChecker) NewReauthorizationFuncs(ctx context.Context, a *Access) (checkNotEnded, checkAllowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path
 	key := a.Facts.TokenKey
 
-	ended = func() error {
+	checkNotEnded = func() error {
 		var row rows.Grant
 		return ac.Guard.ReadFromVerifiedStore(ctx, func() error {
 			err := ac.Store.View(ctx, func(t *rows.Txn) error {
@@ -271,10 +271,10 @@ func (ac *AccessChecker) NewReauthorizationFuncs(ctx context.Context, a *Access)
 		})
 	}
 
-	allowed = func() error {
+	checkAllowed = func() error {
 		const noAction = "" // checks only that the grant is still valid
 		_, err := ac.Authorize(ctx, a.Name, key, noAction, func([]string) string { return path })
 		return err
 	}
-	return ended, allowed
+	return checkNotEnded, checkAllowed
 }

@@ -39,9 +39,9 @@ type Limits struct {
 	Deposits int64 // the maximum number of new grants per day
 }
 
-// StoreGrant stores a holder's grant, and returns its first receipt. The result "known" is true if the grant was already stored.
-func (gs *Service) StoreGrant(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
-	g *grant.Grant) (receipt string, known bool, err error) {
+// StoreGrant stores a holder's grant, and returns its first receipt. The result alreadyStored is true if the grant was already stored.
+func (gs *Service) StoreGrant(ctx context.Context, client limit.Source, holder *lookups.ResolvedRecord,
+	g *grant.Grant) (receipt string, alreadyStored bool, err error) {
 	switch {
 	case g.Iss != holder.ID:
 		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s",
@@ -52,15 +52,15 @@ func (gs *Service) StoreGrant(ctx context.Context, from limit.Source, holder *lo
 	}
 
 	var row rows.Grant
-	known, err = gs.Store.Read(ctx, rows.PrefixGrant+string(g.Name), &row)
+	alreadyStored, err = gs.Store.Read(ctx, rows.PrefixGrant+string(g.Name), &row)
 	if err != nil {
 		return "", false, err
 	}
 
 	var company *lookups.ResolvedRecord
 	var presigned *grant.Receipt
-	if !known {
-		row.Deposit, company, err = gs.checkDeposit(ctx, from, holder, g)
+	if !alreadyStored {
+		row.Deposit, company, err = gs.checkDeposit(ctx, client, holder, g)
 		if err != nil {
 			return "", false, err
 		}
@@ -72,15 +72,15 @@ func (gs *Service) StoreGrant(ctx context.Context, from limit.Source, holder *lo
 
 	err = gs.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		t.Presigned = presigned
-		known = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
-		if known {
+		alreadyStored = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
+		if alreadyStored {
 			receipt, err = gs.confirm(t, g, row)
 		} else {
 			receipt, err = gs.add(t, g, row.Deposit, holder, company)
 		}
 		return err
 	})
-	return receipt, known, err
+	return receipt, alreadyStored, err
 }
 
 // checkDeposit validates a new grant. It returns the company's record, or nil for an open grant.
@@ -284,7 +284,7 @@ func (gs *Service) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string,
 }
 
 // List returns a page of a holder's grants, and the cursor for the next page.
-func (gs *Service) List(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
+func (gs *Service) List(t *rows.Txn, holder registry.ID, after string) (page []vault.Held, nextCursor string) {
 	const maxItems = 500
 	for _, e := range rows.Scan[rows.RawValue](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
 		var row rows.Grant
@@ -297,11 +297,11 @@ func (gs *Service) List(t *rows.Txn, holder registry.ID, after string) (all []va
 			d.Stopped = grant.Expired
 		}
 
-		all = append(all, vault.Held{Name: grant.Name(e.Key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
+		page = append(page, vault.Held{Name: grant.Name(e.Key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
 			Provider: d.Provider, Successor: d.Successor, Receipt: signed.Ended})
-		if len(all) == maxItems {
-			next = e.Key
+		if len(page) == maxItems {
+			nextCursor = e.Key
 		}
 	}
-	return all, next
+	return page, nextCursor
 }

@@ -136,47 +136,47 @@ type ReceiptQuery struct {
 }
 
 // List returns a page of a party's receipts. The keys are their cursors.
-func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([]rows.KeyValue[string], error) {
+func (rl *Receipts) List(ctx context.Context, party registry.ID, q ReceiptQuery) ([]rows.KeyValue[string], error) {
 	if q.Backwards {
 		return rows.Query(ctx, rl.Store, func(t *rows.Txn) []rows.KeyValue[string] {
-			return ReceiptsBefore(t, id, q.Before, q.Limit)
+			return ReceiptsBefore(t, party, q.Before, q.Limit)
 		})
 	}
-	return rows.ReadPage[string](ctx, rl.Store, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
+	return rows.ReadPage[string](ctx, rl.Store, rows.PrefixReceipt+string(party)+"/", q.After, q.Limit)
 }
 
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
 const MaxTimeKey = "ffffffffffffff"
 
-// ReceiptsBefore returns at most n of a party's receipts, newest first, that are older than the given end time, in microseconds.
+// ReceiptsBefore returns up to limit of a party's receipts that are older than endMicros, newest first.
 //
 // Stores can only scan forwards. ReceiptsBefore therefore scans one time window after another, going back in time, and adapts the
-// window's size to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the
+// window's size to the density of receipts. Its cost grows with limit and with the logarithm of the gaps, not with the length of the
 // list.
-func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
-	prefix := rows.PrefixReceipt + string(id) + "/"
+func ReceiptsBefore(t *rows.Txn, party registry.ID, endMicros int64, limit int) (found []rows.KeyValue[string]) {
+	prefix := rows.PrefixReceipt + string(party) + "/"
 	var last int64 // the time of the newest receipt, from the row with the suffix "~"
 	oldest := rows.Scan[rows.RawValue](t, prefix, "", 1)
-	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(id)+"~", &last) {
+	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(party)+"~", &last) {
 		return nil
 	}
 	first, _ := strconv.ParseInt(oldest[0].Key, 16, 64)
-	end = min(end, last+1)
+	endMicros = min(endMicros, last+1)
 
-	for span := time.Second.Microseconds(); end > first && len(found) < n && t.Err() == nil; {
-		start := max(end-span, first)
-		batch := storage.Scan[string](&t.Txn, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(end)), 2*n+1)
-		if len(batch) > 2*n {
+	for span := time.Second.Microseconds(); endMicros > first && len(found) < limit && t.Err() == nil; {
+		start := max(endMicros-span, first)
+		batch := storage.Scan[string](&t.Txn, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(endMicros)), 2*limit+1)
+		if len(batch) > 2*limit {
 			// The scan stopped at its limit, and may have missed the window's newest receipts. Retry with a smaller
 			// window. The retries end, because one microsecond has at most one receipt.
-			span = max(1, (end-start)/4)
+			span = max(1, (endMicros-start)/4)
 			continue
 		}
 
 		slices.Reverse(batch)
 		found = append(found, batch...)
-		end = start
+		endMicros = start
 		span = 2 * span
 	}
-	return found[:min(n, len(found))]
+	return found[:min(limit, len(found))]
 }

@@ -72,9 +72,9 @@ func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder regi
 	return nil
 }
 
-// RevokeAll revokes the live grants that cover the folder at path. It is called when the holder deletes that folder.
-func (gs *Service) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
-	live, err := liveOn(ctx, gs.Store, holder, path)
+// RevokeAll revokes the live grants that cover the folder at folderPath. It is called when the holder deletes that folder.
+func (gs *Service) RevokeAll(ctx context.Context, holder registry.ID, folderPath string) error {
+	live, err := liveOn(ctx, gs.Store, holder, folderPath)
 	if err != nil {
 		return err
 	}

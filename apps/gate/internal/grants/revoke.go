@@ -18,19 +18,19 @@ import (
 // with a signed receipt, and also writes the ending to the revocation journal, which survives a restore. A grant that merely
 // expires is only marked as expired.
 
-// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If replace is set, the ending must
+// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If withSuccessor is set, the ending must
 // name a successor. Set asHolder if the client has a holder's token.
-func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.GrantEnding,
-	replace bool) (receipt string, _ error) {
+func (gs *Service) Revoke(ctx context.Context, requester registry.ID, asHolder bool, ending journal.GrantEnding,
+	withSuccessor bool) (receipt string, _ error) {
 	var row rows.Grant
 	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
 		return "", err
 	}
-	if row.Content.Iss != who && row.Content.Grantee.ID != who {
-		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", who)
+	if row.Content.Iss != requester && row.Content.Grantee.ID != requester {
+		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", requester)
 	}
 
-	if replace {
+	if withSuccessor {
 		if err := gs.checkSuccessor(ctx, asHolder, ending, &row); err != nil {
 			return "", err
 		}
@@ -45,7 +45,7 @@ func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, e
 	// The first attempt ends the grant even if the signer is busy. Retry to get the receipt too, because the company learns of
 	// the ending only from the receipt.
 	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.IfErrorIs(errEndedUnsigned)}
-	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
+	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), requester, ending) })
 }
 
 // commitAgain rewrites the row of an ended grant in a shared store, to make sure that the row is replicated. If a commit times
@@ -225,8 +225,8 @@ func (gs *Service) needsResigning(ctx context.Context, receipt string) bool {
 
 // ReissueFinalReceipts goes through a holder's list of grants, and re-signs each final receipt whose signing key is no longer
 // valid. It stops at the first failure, and the holder's next listing tries again.
-func (gs *Service) ReissueFinalReceipts(ctx context.Context, list []vault.Held) {
-	for i, held := range list {
+func (gs *Service) ReissueFinalReceipts(ctx context.Context, heldGrants []vault.Held) {
+	for i, held := range heldGrants {
 		if held.Receipt == "" {
 			continue
 		}
@@ -238,7 +238,7 @@ func (gs *Service) ReissueFinalReceipts(ctx context.Context, list []vault.Held) 
 		if err != nil {
 			return
 		}
-		list[i].Receipt = receipt
+		heldGrants[i].Receipt = receipt
 	}
 }
 

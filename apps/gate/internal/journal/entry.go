@@ -88,29 +88,29 @@ func (e Entry) String() string {
 var errNewerEntry = errors.New("the revocation journal's entry is from a newer release: upgrade dcann")
 
 // ParseEntry parses an entry from the space-separated fields of its text.
-func ParseEntry(f []string) (Entry, error) {
+func ParseEntry(fields []string) (Entry, error) {
 	kinds := []EntryKind{EntryDelete, EntryUndelete, EntryRemove, EntryPurge, EntryBlock, EntryUnblock, EntryErase, EntryCancel}
 	switch {
-	case len(f) == 1: // a revocation
-		return Entry{Ending: GrantEnding{Grant: grant.Name(f[0])}}, nil
-	case len(f) == 3: // a replacement
-		return Entry{Ending: GrantEnding{Grant: grant.Name(f[0]), Provider: registry.ID(f[1]), Successor: grant.Name(f[2])}}, nil
-	case len(f) == 5 && EntryKind(f[0]) == EntryCancel && grant.Reason(f[4]) == grant.StrandGone:
-		return Entry{Ending: GrantEnding{Grant: grant.Name(f[2]), StrandGone: true}}, nil
-	case len(f) == 5 && slices.Contains(kinds, EntryKind(f[0])):
-		if n, err := strconv.ParseInt(f[1], 10, 64); err == nil {
-			return Entry{Kind: EntryKind(f[0]), Counter: n, Subject: f[2],
-				Name: strings.Trim(f[3], "-"), Version: strings.Trim(f[4], "-")}, nil
+	case len(fields) == 1: // a revocation
+		return Entry{Ending: GrantEnding{Grant: grant.Name(fields[0])}}, nil
+	case len(fields) == 3: // a replacement
+		return Entry{Ending: GrantEnding{Grant: grant.Name(fields[0]), Provider: registry.ID(fields[1]), Successor: grant.Name(fields[2])}}, nil
+	case len(fields) == 5 && EntryKind(fields[0]) == EntryCancel && grant.Reason(fields[4]) == grant.StrandGone:
+		return Entry{Ending: GrantEnding{Grant: grant.Name(fields[2]), StrandGone: true}}, nil
+	case len(fields) == 5 && slices.Contains(kinds, EntryKind(fields[0])):
+		if n, err := strconv.ParseInt(fields[1], 10, 64); err == nil {
+			return Entry{Kind: EntryKind(fields[0]), Counter: n, Subject: fields[2],
+				Name: strings.Trim(fields[3], "-"), Version: strings.Trim(fields[4], "-")}, nil
 		}
 	}
 	return Entry{}, errNewerEntry
 }
 
-// NewEntry returns an entry for the named file in the folder p, or for the folder itself if name is empty.
-func NewEntry(p rows.Folder, kind EntryKind, name string) Entry {
-	e := Entry{Kind: kind, Subject: p.Alias()}
-	if name != "" {
-		e.Name = rows.HashedAlias(e.Subject, name)
+// NewEntry returns an entry for the named file in the folder, or for the folder itself if fileName is empty.
+func NewEntry(folder rows.Folder, kind EntryKind, fileName string) Entry {
+	e := Entry{Kind: kind, Subject: folder.Alias()}
+	if fileName != "" {
+		e.Name = rows.HashedAlias(e.Subject, fileName)
 	}
 	return e
 }

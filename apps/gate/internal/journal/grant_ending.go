@@ -10,18 +10,18 @@ import (
 // This file applies the ending of a grant (a revocation or a replacement) to the store's rows. Both requests and replays of the
 // revocation journal use it.
 
-// ApplyTo applies the ending to d, a grant's state at this vault, and returns the new state.
-func (ending GrantEnding) ApplyTo(d grant.Deposit) grant.Deposit {
-	d.Stopped = grant.Revoked
+// ApplyTo applies the ending to a grant's state at this vault, and returns the new state.
+func (ending GrantEnding) ApplyTo(state grant.Deposit) grant.Deposit {
+	state.Stopped = grant.Revoked
 	if ending.StrandGone {
-		d.Stopped = grant.StrandGone
+		state.Stopped = grant.StrandGone
 	}
 	if ending.Successor != "" {
-		d.Stopped = grant.Replaced
-		d.Provider = ending.Provider
-		d.Successor = ending.Successor
+		state.Stopped = grant.Replaced
+		state.Provider = ending.Provider
+		state.Successor = ending.Successor
 	}
-	return d
+	return state
 }
 
 // WouldChange reports whether applying the ending would change a grant's row.

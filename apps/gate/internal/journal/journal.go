@@ -122,7 +122,7 @@ const appendTimeout = 5 * time.Second
 var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
 
 // Checksum returns the CRC-32 of a line's text, in hexadecimal.
-func Checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+func Checksum(line string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(line))) }
 
 func (j *File) Size() (int64, error) {
 	info, err := j.file.Stat()

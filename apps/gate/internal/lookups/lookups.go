@@ -185,12 +185,14 @@ func NewRateLimiter(perSecond, burstSeconds float64) *limit.RateLimiter {
 
 // ConsumeRateLimitToken charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or
 // else how long the address must wait.
-func (ps *Resolver) ConsumeRateLimitToken(from limit.Source) time.Duration {
-	return ps.lookups.Take(from, 1, ps.now())
+func (ps *Resolver) ConsumeRateLimitToken(client limit.Source) time.Duration {
+	return ps.lookups.Take(client, 1, ps.now())
 }
 
 // AllowLookup charges the address like ConsumeRateLimitToken, and reports whether the query is allowed.
-func (ps *Resolver) AllowLookup(from limit.Source) bool { return ps.ConsumeRateLimitToken(from) == 0 }
+func (ps *Resolver) AllowLookup(client limit.Source) bool {
+	return ps.ConsumeRateLimitToken(client) == 0
+}
 
 // Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
 func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
@@ -250,18 +252,18 @@ func (ps *Resolver) GetAtLeastStoredVersion(ctx context.Context, id registry.ID,
 	return p
 }
 
-// RefreshIfEpochBelow makes sure that the organisation's record p has at least the epoch that a grant names. If p is older, the
+// RefreshIfEpochBelow makes sure that the organisation's record has at least the epoch that a grant names. If it is older, the
 // holder has seen a newer record, so RefreshIfEpochBelow fetches the newest from the registry. If that fails, it returns the
 // organisation as unproved. The stale record must not be used, because the gate would then wrongly reject a new grant as issued
 // to a different owner.
-func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, p *ResolvedRecord, epoch uint64) *ResolvedRecord {
-	if p.Record == nil || p.Epoch >= epoch {
-		return p
+func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *ResolvedRecord, epoch uint64) *ResolvedRecord {
+	if organisation.Record == nil || organisation.Epoch >= epoch {
+		return organisation
 	}
 
 	// Concurrent requests share one query. Any holder can trigger it, so it is charged to the rechecks rate limit.
-	result, _, _ := ps.refreshes.Do("epoch "+string(p.ID), func() (any, error) {
-		unknown := &ResolvedRecord{ID: p.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}}
+	result, _, _ := ps.refreshes.Do("epoch "+string(organisation.ID), func() (any, error) {
+		unknown := &ResolvedRecord{ID: organisation.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, organisation.ID, 0)}}
 		var everybody limit.Source
 		if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 			return unknown, nil
@@ -270,20 +272,20 @@ func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, p *ResolvedRecord, 
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*ps.timeout)
 		defer cancel()
 		newest := resolver.Query{RecordOnly: true, Linearizable: true}
-		if resolver.Party(ps.resolver.Find(ctx, string(p.ID), newest)).Unproved != nil {
+		if resolver.Party(ps.resolver.Find(ctx, string(organisation.ID), newest)).Unproved != nil {
 			return unknown, nil
 		}
-		return ps.ResolveAndCache(ctx, p.ID, useCache), nil
+		return ps.ResolveAndCache(ctx, organisation.ID, useCache), nil
 	})
 	return result.(*ResolvedRecord)
 }
 
-// ResolveAndCache queries the underlying resolver, and caches the result. If fresh is set, that resolver bypasses its own cache.
-func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, fresh bool) *ResolvedRecord {
+// ResolveAndCache queries the underlying resolver, and caches the result. If skipCache is set, that resolver bypasses its own cache.
+func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, skipCache bool) *ResolvedRecord {
 	// While a record's version is unchanged, only the time of its proof advances, which is not worth a write on every lookup.
 	const storeEvery = 10 * time.Minute
 
-	p := ps.find(ctx, id, fresh, storeEvery)
+	p := ps.find(ctx, id, skipCache, storeEvery)
 	if p.Record != nil {
 		ps.parsed.Set(id, p)
 	}
@@ -409,18 +411,18 @@ func (ps *Resolver) FindWithProviders(ctx context.Context, id registry.ID) (*res
 }
 
 // CopyKeysTo copies the proved keys into the account, unless the account has a newer proof.
-func (p *ResolvedRecord) CopyKeysTo(a *rows.Account) {
-	accountIsNewer := p.IsOlderThanStoredVersion(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
+func (p *ResolvedRecord) CopyKeysTo(account *rows.Account) {
+	accountIsNewer := p.IsOlderThanStoredVersion(*account) || p.seq == account.Seq && p.asOf.Unix() < account.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return
 	}
 
-	a.Seq = p.seq
-	a.Log = p.log
-	a.Mark = p.mark
-	a.Proved = p.asOf.Unix()
-	a.Keys = nil
+	account.Seq = p.seq
+	account.Log = p.log
+	account.Mark = p.mark
+	account.Proved = p.asOf.Unix()
+	account.Keys = nil
 	if p.Record != nil {
-		a.Keys = p.Record.Keys
+		account.Keys = p.Record.Keys
 	}
 }

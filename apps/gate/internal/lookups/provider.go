@@ -56,8 +56,8 @@ func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) 
 func (pv *Provider) Identity() *ProvedIdentity { return pv.self.Load() }
 
 // RestoreIdentity sets the identity that the gate stored in its last run. The first proved record replaces it.
-func (pv *Provider) RestoreIdentity(last rows.Identity) {
-	pv.self.Store(newProvedIdentity(last, pv.Key, time.Time{}))
+func (pv *Provider) RestoreIdentity(stored rows.Identity) {
+	pv.self.Store(newProvedIdentity(stored, pv.Key, time.Time{}))
 }
 
 // LastProvedRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.

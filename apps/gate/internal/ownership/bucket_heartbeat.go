@@ -47,14 +47,14 @@ func ReadHeartbeat(ctx context.Context, bucket storage.HeartbeatStore, provider 
 }
 
 // CheckBucketNotInUse watches the bucket's heartbeat for heartbeatWatch, and returns ErrBucketInUse if a gate renews it. The
-// watch ends early, with nil, if the "harmless" callback accepts a heartbeat.
-func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(Heartbeat) bool) error {
+// watch ends early, with nil, if the isHarmless callback accepts a heartbeat.
+func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider registry.ID, isHarmless func(Heartbeat) bool) error {
 	bucket, ok := blobs.(storage.HeartbeatStore)
 	if !ok {
 		return nil
 	}
 	first, err := ReadHeartbeat(ctx, bucket, provider)
-	if err != nil || first.store == "" || harmless(first) {
+	if err != nil || first.store == "" || isHarmless(first) {
 		return err
 	}
 
@@ -63,7 +63,7 @@ func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider regi
 			return ctx.Err()
 		}
 		latest, err := ReadHeartbeat(ctx, bucket, provider)
-		if err != nil || harmless(latest) {
+		if err != nil || isHarmless(latest) {
 			return err
 		}
 		if latest != first {

@@ -191,26 +191,26 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 }
 
 // DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. A gate on such a
-// copy is listed as an owner, but its store lacks the commit named in m, the bucket's heartbeat.
+// copy is listed as an owner, but its store lacks the commit named in the bucket's heartbeat.
 //
 // Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
-func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journal string, m Heartbeat) {
-	if m.store != storeID || !rollback.IsStoreOwner(t, storeID, journal) {
+func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat Heartbeat) {
+	if heartbeat.store != storeID || !rollback.IsStoreOwner(t, storeID, journalID) {
 		return
 	}
 
 	var row CopiedStoreRow
 	t.Get(rows.KeyCopy, &row)
-	if !row.Behind && rollback.StoredCommitStamp(t, m.journal) < m.stamp {
+	if !row.Behind && rollback.StoredCommitStamp(t, heartbeat.journal) < heartbeat.stamp {
 		t.Put(rows.KeyCopy, CopiedStoreRow{Behind: true, Branch: rows.RandomName()})
 	}
 }
 
 // PromoteIfMigrated promotes a migrated store if the migration used the given journal.
-func PromoteIfMigrated(t *rows.Txn, storeID, journal string) {
+func PromoteIfMigrated(t *rows.Txn, storeID, journalID string) {
 	var row CopiedStoreRow
-	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
-		promoteStore(t, storeID, journal)
+	if t.Get(rows.KeyCopy, &row) && row.Heir == journalID {
+		promoteStore(t, storeID, journalID)
 	}
 }
 
@@ -285,16 +285,16 @@ func (o *DeletionGuard) lookForRival(ctx context.Context, bucket storage.Heartbe
 }
 
 // Warnings returns the ownership warnings that gate.Gate.Checks reports.
-func (o *DeletionGuard) Warnings(ctx context.Context) (all []string) {
+func (o *DeletionGuard) Warnings(ctx context.Context) (warnings []string) {
 	if err := o.checkMayDeleteLocally(ctx); err != nil {
-		all = append(all, err.Error())
+		warnings = append(warnings, err.Error())
 	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.failure != nil && !errors.Is(o.failure, storage.ErrUnavailable) { // storeHealth already warns of a bucket outage
-		all = append(all, "the gate cannot renew its heartbeat in the bucket, "+
+		warnings = append(warnings, "the gate cannot renew its heartbeat in the bucket, "+
 			"so a restore would not notice that it runs: "+o.failure.Error())
 	}
-	return all
+	return warnings
 }

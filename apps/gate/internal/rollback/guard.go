@@ -78,8 +78,8 @@ type RestoreState struct {
 	paused int64
 }
 
-// ReplayFunc applies the lines of a revocation journal to a store. It skips the entries listed in the "stored" set.
-type ReplayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
+// ReplayFunc applies the lines of a revocation journal to a store. It skips the entries in skipEntries.
+type ReplayFunc func(ctx context.Context, s rows.Store, journalLines io.Reader, skipEntries map[string]bool) (changes int, _ error)
 
 type Options struct {
 	Replay   ReplayFunc
@@ -88,9 +88,9 @@ type Options struct {
 	ReadOnly bool // gate.Config.ReadOnly
 }
 
-// NewGuard returns a guard that owns the journal j. The "last" argument is the marker file, in which the gate's previous run
+// NewGuard returns a guard that owns the journal j. The lastRun argument is the marker file, in which the gate's previous run
 // saved its stamps. That run may have used a different store.
-func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.StoreInfo, last MarkerFile) (*Guard, error) {
+func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.StoreInfo, lastRun MarkerFile) (*Guard, error) {
 	gd := &Guard{
 		Rows:    s.Rows,
 		journal: j,
@@ -114,18 +114,18 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 
 	// Decide whether the stamps of the last run apply to this store.
 	switch {
-	case last.store == storeRow.StoreID(): // the same store as in the last run
-		gd.stamps.resume(last.stamps)
-		gd.stamps.restored = last.restored
+	case lastRun.store == storeRow.StoreID(): // the same store as in the last run
+		gd.stamps.resume(lastRun.stamps)
+		gd.stamps.restored = lastRun.restored
 	case !hasCustomers: // another store, without customers
 		gd.stampsMissing = true
-		last.LastWrite = 0
-	case last.DataMissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
-		gd.stamps.resume(last.stamps)
+		lastRun.LastWrite = 0
+	case lastRun.DataMissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
+		gd.stamps.resume(lastRun.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
 	}
-	gd.stamps.lastWrite.Store(last.LastWrite)
+	gd.stamps.lastWrite.Store(lastRun.LastWrite)
 
 	if err := gd.stamps.open(j.Path() + markerSuffix); err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+

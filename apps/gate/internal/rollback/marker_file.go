@@ -50,8 +50,8 @@ const markerSuffix = ".seen"
 
 // ReadMarkerFile reads the marker file of the journal with this path and ID. If the file is missing, damaged or belongs to
 // another journal, it returns a zero MarkerFile and no error. The only error is a failure to read the file.
-func ReadMarkerFile(path, journalID string) (marker MarkerFile, _ error) {
-	text, err := os.ReadFile(path + markerSuffix)
+func ReadMarkerFile(journalPath, journalID string) (marker MarkerFile, _ error) {
+	text, err := os.ReadFile(journalPath + markerSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return marker, nil
 	}

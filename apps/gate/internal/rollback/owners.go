@@ -38,9 +38,9 @@ func knownJournals(t *rows.Txn) (ids []string) {
 }
 
 // IsStoreOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
-func IsStoreOwner(t *rows.Txn, storeID, journal string) bool {
+func IsStoreOwner(t *rows.Txn, storeID, journalID string) bool {
 	owners, _ := readOwners(t, storeID)
-	return len(owners) == 0 || slices.Contains(owners, journal)
+	return len(owners) == 0 || slices.Contains(owners, journalID)
 }
 
 // DatabaseBranch returns the branch name in the list of owners. The name distinguishes a promoted copy of a database from the
@@ -54,8 +54,8 @@ func DatabaseBranch(t *rows.Txn, storeID string) string {
 }
 
 // AddStoreOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
-func AddStoreOwners(t *rows.Txn, storeID, journal, branch string) {
-	all := append(knownJournals(t), journal)
+func AddStoreOwners(t *rows.Txn, storeID, journalID, branch string) {
+	all := append(knownJournals(t), journalID)
 	slices.Sort(all)
 	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: branch})
 }

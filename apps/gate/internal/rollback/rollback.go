@@ -48,14 +48,14 @@ type LossHistory struct {
 
 // AddDataLossPeriod records a time span in which writes were lost, and merges it with any overlapping spans. The new span must end
 // after all recorded spans.
-func (r *LossHistory) AddDataLossPeriod(from, to int64) {
-	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
-		from = min(from, r.Lost[last][0])
-		to = max(to, r.Lost[last][1])
+func (r *LossHistory) AddDataLossPeriod(fromUnix, toUnix int64) {
+	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= fromUnix; last-- {
+		fromUnix = min(fromUnix, r.Lost[last][0])
+		toUnix = max(toUnix, r.Lost[last][1])
 		r.Lost = r.Lost[:last]
 	}
 
-	r.Lost = append(r.Lost, [2]int64{from, to})
+	r.Lost = append(r.Lost, [2]int64{fromUnix, toUnix})
 	if len(r.Lost) > maxLost {
 		r.Lost[1][0] = r.Lost[0][0]
 		r.Lost = r.Lost[1:]
@@ -64,9 +64,9 @@ func (r *LossHistory) AddDataLossPeriod(from, to int64) {
 
 // FirstLossAfter finds the first restore or rollback after the given Unix time, and returns the start of the time span that it
 // lost.
-func (r LossHistory) FirstLossAfter(restored int64) (from int64, found bool) {
+func (r LossHistory) FirstLossAfter(afterUnix int64) (lossStart int64, found bool) {
 	for _, span := range r.Lost {
-		if span[1] > restored+1 { // a span ends at most a second after its restore
+		if span[1] > afterUnix+1 { // a span ends at most a second after its restore
 			return span[0], true
 		}
 	}
@@ -94,16 +94,16 @@ func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSinc
 
 // DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
 // the folders were created after it. A holder without folders gets all spans, since the folders themselves may have been lost.
-func (r LossHistory) DataLossPeriodsFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
+func (r LossHistory) DataLossPeriodsFor(ownFolders []rows.Folder, now time.Time) (periods []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
 		concerned := len(ownFolders) == 0 || slices.ContainsFunc(ownFolders, func(p rows.Folder) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
-			all = append(all, vault.Span{From: from, To: to})
+			periods = append(periods, vault.Span{From: from, To: to})
 		}
 	}
-	return all
+	return periods
 }
 
 // Check verifies the store, retries the revocations that the store failed to save, and writes a heartbeat if one is due. An

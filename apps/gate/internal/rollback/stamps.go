@@ -149,8 +149,8 @@ func stampKey(journal string, slot int) string {
 
 // StoredCommitStamp returns the store's guardSlot stamp for the gate with this journal. That gate's Guard raises the stamp with
 // its own updates, such as heartbeats.
-func StoredCommitStamp(t *rows.Txn, journal string) (stamp int64) {
-	t.Get(stampKey(journal, guardSlot), &stamp)
+func StoredCommitStamp(t *rows.Txn, journalID string) (stamp int64) {
+	t.Get(stampKey(journalID, guardSlot), &stamp)
 	return stamp
 }
 

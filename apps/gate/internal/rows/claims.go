@@ -77,7 +77,7 @@ func (t *Txn) ClaimsOf(passport registry.ID) (held []FolderClaim) {
 }
 
 // FindOverlappingReservations returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
-func (t *Txn) FindOverlappingReservations(folder string) (all []FolderClaim) {
+func (t *Txn) FindOverlappingReservations(folder string) (claims []FolderClaim) {
 	alias := UpstreamFolderAlias(folder)
 	prefixes := []string{alias + "/"}
 	for above := range PathPrefixes(alias) {
@@ -86,10 +86,10 @@ func (t *Txn) FindOverlappingReservations(folder string) (all []FolderClaim) {
 
 	for _, prefix := range prefixes {
 		for _, e := range Scan[FolderClaim](t, PrefixReservedClaim+prefix, "", PageSize) {
-			all = append(all, e.Value)
+			claims = append(claims, e.Value)
 		}
 	}
-	return all
+	return claims
 }
 
 // ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that

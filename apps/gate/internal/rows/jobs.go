@@ -57,8 +57,8 @@ func (k JobKind) IsDestructive() bool {
 }
 
 // ScheduleJob adds a job with the given due time, and returns the key of its row.
-func (t *Txn) ScheduleJob(at time.Time, kind JobKind, subject string) string {
-	key := PrefixJob + TimeKey(at) + "/" + string(kind) + "/" + subject
+func (t *Txn) ScheduleJob(due time.Time, kind JobKind, subject string) string {
+	key := PrefixJob + TimeKey(due) + "/" + string(kind) + "/" + subject
 	t.Put(key, true)
 	return key
 }
@@ -72,7 +72,7 @@ type Lease struct {
 	Renewed int64
 }
 
-// IsHeldByAnotherGate reports whether another gate holds an unexpired lease. The journal argument identifies the calling gate.
-func (l Lease) IsHeldByAnotherGate(journal string, now time.Time) bool {
-	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseTTL
+// IsHeldByAnotherGate reports whether another gate holds an unexpired lease. ownJournalID identifies the calling gate.
+func (l Lease) IsHeldByAnotherGate(ownJournalID string, now time.Time) bool {
+	return l.Journal != ownJournalID && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseTTL
 }

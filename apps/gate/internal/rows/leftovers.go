@@ -38,15 +38,15 @@ func (t *Txn) ForgetLeftoverFolder(passport registry.ID, folder string) {
 }
 
 // HasLeftoverFilesFromMove reports whether the folder has leftovers because its strand was moved to another vault.
-func (t *Txn) HasLeftoverFilesFromMove(p Folder) bool {
+func (t *Txn) HasLeftoverFilesFromMove(folder Folder) bool {
 	var cause LeftoverFilesReason
-	return t.Get(leftoversKey(PassportAlias(p.Holder), t.UpstreamFolder(p.Path)), &cause) && cause == LeftByMove
+	return t.Get(leftoversKey(PassportAlias(folder.Holder), t.UpstreamFolder(folder.Path)), &cause) && cause == LeftByMove
 }
 
 // FindOverlappingLeftoverFolder looks for leftovers in this upstream folder, its parents or its subfolders. For the first match,
 // it returns the owner's passport alias and the folder. It ignores a PrefixReserved row without a matching PrefixLeftovers row. A
 // 0.21.0 gate leaves such a PrefixReserved row behind when it deletes leftovers.
-func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string) {
+func (t *Txn) FindOverlappingLeftoverFolder(folder string) (ownerAlias, leftoverFolder string) {
 	var candidates []string
 	for above := range PathPrefixes(folder + "/") {
 		candidates = append(candidates, above)
@@ -56,8 +56,8 @@ func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string)
 	}
 
 	for _, candidate := range candidates {
-		if t.Get(PrefixReserved+candidate, &alias) && t.Get(leftoversKey(alias, candidate), new(RawValue)) {
-			return alias, candidate
+		if t.Get(PrefixReserved+candidate, &ownerAlias) && t.Get(leftoversKey(ownerAlias, candidate), new(RawValue)) {
+			return ownerAlias, candidate
 		}
 	}
 	return "", ""
@@ -65,11 +65,11 @@ func (t *Txn) FindOverlappingLeftoverFolder(folder string) (alias, found string)
 
 // UnusedLeftoverFolders returns a Folder for each of a passport's PrefixLeftovers rows, with the upstream folder as its path. It
 // omits upstream folders that are in use again.
-func (t *Txn) UnusedLeftoverFolders(passport registry.ID) (all []Folder) {
+func (t *Txn) UnusedLeftoverFolders(passport registry.ID) (folders []Folder) {
 	for _, e := range t.LeftoverFoldersOf(passport) {
 		if !t.UpstreamFolderInUse(e.Key) {
-			all = append(all, Folder{Holder: passport, Path: e.Key})
+			folders = append(folders, Folder{Holder: passport, Path: e.Key})
 		}
 	}
-	return all
+	return folders
 }

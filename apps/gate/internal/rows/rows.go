@@ -110,12 +110,12 @@ type IntegrityCheckProgress struct {
 	Lease   Lease
 }
 
-// CheckFormatVersion returns an error if the "found" format version is above "newest", the highest that this release can read. The
-// "what" argument names the data in the error message.
-func CheckFormatVersion(what string, found, newest int) error {
-	if found > newest {
+// CheckFormatVersion returns an error if version is above maxVersion, the highest that this release can read. The
+// dataName argument names the data in the error message.
+func CheckFormatVersion(dataName string, version, maxVersion int) error {
+	if version > maxVersion {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
-			what, found, newest)
+			dataName, version, maxVersion)
 	}
 	return nil
 }
@@ -164,11 +164,11 @@ type Usage struct {
 	Places, Files, Bytes int64
 }
 
-// Add adds o to u if sign is 1, and subtracts o from u if sign is -1.
-func (u *Usage) Add(sign int64, o Usage) {
-	u.Places += sign * o.Places
-	u.Files += sign * o.Files
-	u.Bytes += sign * o.Bytes
+// Add adds other to u if sign is 1, and subtracts other from u if sign is -1.
+func (u *Usage) Add(sign int64, other Usage) {
+	u.Places += sign * other.Places
+	u.Files += sign * other.Files
+	u.Bytes += sign * other.Bytes
 }
 
 // AnyPositive reports whether any of the amounts is above zero.
@@ -366,29 +366,29 @@ func (t *Txn) FolderOf(holder registry.ID, path string) (p Folder, ok bool) {
 }
 
 // FoldersOf returns all folders of a passport, including deleted ones.
-func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
+func (t *Txn) FoldersOf(holder registry.ID) (folders []Folder) {
 	for _, e := range Scan[RawValue](t, PrefixHolderFolder+string(holder)+"/", "", NoLimit) {
 		if p := (Folder{}); t.Get(PrefixStrandFolder+e.Key, &p) {
-			all = append(all, p)
+			folders = append(folders, p)
 		}
 	}
-	return all
+	return folders
 }
 
 // MergeStrandsIntoOneFolder merges the disclosed strands of all the holder's folders into one Folder without a path. The result
 // is used to check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's
 // record lists one of these strands.
-func (t *Txn) MergeStrandsIntoOneFolder(holder registry.ID) (all Folder) {
+func (t *Txn) MergeStrandsIntoOneFolder(holder registry.ID) (merged Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
-			all.Strands = append(all.Strands, p.Strands...)
+			merged.Strands = append(merged.Strands, p.Strands...)
 		}
 	}
-	return all
+	return merged
 }
 
 // FileLossAcceptedAt returns the Unix time of the last file loss that an operator accepted, or 0. It covers all gates on this store.
-func (t *Txn) FileLossAcceptedAt() (until int64) {
-	t.Get(KeyLoss, &until)
-	return until
+func (t *Txn) FileLossAcceptedAt() (unixSeconds int64) {
+	t.Get(KeyLoss, &unixSeconds)
+	return unixSeconds
 }

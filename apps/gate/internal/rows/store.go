@@ -83,16 +83,16 @@ func Query[V any](ctx context.Context, s Store, fn func(*Txn) V) (result V, _ er
 }
 
 // ReadPage runs Scan in its own read-only transaction.
-func ReadPage[V any](ctx context.Context, s Store, prefix, after string, n int) ([]KeyValue[V], error) {
-	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, prefix, after, n) })
+func ReadPage[V any](ctx context.Context, s Store, prefix, after string, limit int) ([]KeyValue[V], error) {
+	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, prefix, after, limit) })
 }
 
 // Update runs fn in a transaction under a named lock. The name is usually a passport.
-func (s Store) Update(ctx context.Context, lock registry.ID, fn func(*Txn) error) error {
+func (s Store) Update(ctx context.Context, lockName registry.ID, fn func(*Txn) error) error {
 	var t *Txn
 	err := s.Rows.Update(ctx, func(tx storage.Tx) error {
 		t = newTxn(tx, tx, s.cache)
-		t.Lock(string(lock))
+		t.Lock(string(lockName))
 		return t.run(fn)
 	})
 	if err != nil {
@@ -128,9 +128,9 @@ type KeyValue[V any] = storage.KeyValue[V]
 // NoLimit makes Scan return all rows.
 const NoLimit = 1 << 30
 
-// Scan returns at most n rows with the prefix. It starts after the row whose key is prefix+after.
-func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
-	return storage.Scan[V](&t.Txn, prefix, after, "", n)
+// Scan returns at most limit rows with the prefix. It starts after the row whose key is prefix+after.
+func Scan[V any](t *Txn, prefix, after string, limit int) []KeyValue[V] {
+	return storage.Scan[V](&t.Txn, prefix, after, "", limit)
 }
 
 // RawValue is a row's undecoded value.

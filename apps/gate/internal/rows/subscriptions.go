@@ -77,10 +77,10 @@ func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
 //
 // The caller holds that party's lock, so cursors rise in commit order, and a client that resumes from a cursor skips nothing.
 // Cursors are times, so they keep rising after a restore.
-func (t *Txn) NextCursor(list string, now time.Time) string {
+func (t *Txn) NextCursor(listPrefix string, now time.Time) string {
 	var last int64
-	t.Get(list+"~", &last)
+	t.Get(listPrefix+"~", &last)
 	last = max(last+1, now.UnixMicro())
-	t.Put(list+"~", last)
+	t.Put(listPrefix+"~", last)
 	return TimeKey(time.UnixMicro(last))
 }

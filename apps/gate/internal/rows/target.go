@@ -23,25 +23,25 @@ func (t FileLocation) IsFolder() bool { return t.Name == "" || strings.HasSuffix
 // RelativeURLPath returns the location's URL path, relative to the gate's issuer URL.
 func (t FileLocation) RelativeURLPath() string { return t.Path + "/" + t.Name }
 
-// LocateFile resolves a route to a file or subfolder within the strand's folder at the given path.
-func LocateFile(holder registry.ID, path, route string) (FileLocation, error) {
-	name := route[len(path)+1:]
-	t := FileLocation{holder, path, vault.StoredName(name)}
+// LocateFile resolves filePath to a file or subfolder within the strand's folder at folderPath.
+func LocateFile(holder registry.ID, folderPath, filePath string) (FileLocation, error) {
+	name := filePath[len(folderPath)+1:]
+	t := FileLocation{holder, folderPath, vault.StoredName(name)}
 	if t.Name == "" {
 		return t, nil
 	}
 	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
-// PathPrefixes returns each prefix of a route that could be a strand's folder path. Such a path has up to four segments. Strands'
+// PathPrefixes returns each prefix of filePath that could be a strand's folder path. Such a path has up to four segments. Strands'
 // folders are never nested, so at most one of the prefixes matches a folder.
-func PathPrefixes(route string) iter.Seq[string] {
+func PathPrefixes(filePath string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0
-		for end := 0; end < len(route) && segments < 4; end++ {
-			if route[end] == '/' {
+		for end := 0; end < len(filePath) && segments < 4; end++ {
+			if filePath[end] == '/' {
 				segments++
-				if !yield(route[:end]) {
+				if !yield(filePath[:end]) {
 					return
 				}
 			}

@@ -31,9 +31,9 @@ type extent struct {
 }
 
 // Add appends a line to a partition. The line must not contain a newline.
-func (s *Spool) Add(part uint32, line string) error {
-	s.buffers[part] = append(s.buffers[part], line...)
-	s.buffers[part] = append(s.buffers[part], '\n')
+func (s *Spool) Add(partition uint32, line string) error {
+	s.buffers[partition] = append(s.buffers[partition], line...)
+	s.buffers[partition] = append(s.buffers[partition], '\n')
 	s.buffered += len(line) + 1
 	if s.buffered < spoolMemory {
 		return nil
@@ -67,8 +67,8 @@ func (s *Spool) spill() (err error) {
 }
 
 // Each calls fn for the lines of a partition, in the order in which they were added.
-func (s *Spool) Each(part int, fn func(line string) error) error {
-	for _, e := range s.extents[part] {
+func (s *Spool) Each(partition int, fn func(line string) error) error {
+	for _, e := range s.extents[partition] {
 		text := make([]byte, e.size)
 		if _, err := s.file.ReadAt(text, e.offset); err != nil {
 			return fmt.Errorf("cannot read a temporary file: %w", err)
@@ -77,7 +77,7 @@ func (s *Spool) Each(part int, fn func(line string) error) error {
 			return err
 		}
 	}
-	return eachLine(s.buffers[part], fn)
+	return eachLine(s.buffers[partition], fn)
 }
 
 func eachLine(text []byte, fn func(line string) error) error {

@@ -24,13 +24,13 @@ type Pass struct {
 	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
 }
 
-// Stage is one scan within a pass. It resumes from the "after" position, which is either empty, or a prefix of a position that
+// Stage is one scan within a pass. It resumes from resumeAfter, which is either empty, or a prefix of a position that
 // the stage reported to its StepFunc.
-type Stage func(ctx context.Context, after string, step StepFunc) error
+type Stage func(ctx context.Context, resumeAfter string, reportProgress StepFunc) error
 
-// StepFunc is a stage's progress callback. All work up to the "after" position is finished, and "items" counts the items visited
+// StepFunc is a stage's progress callback. All work up to the position is finished, and itemsVisited counts the items
 // since the last call.
-type StepFunc func(after string, items int) error
+type StepFunc func(position string, itemsVisited int) error
 
 const (
 	passPause = 100 * time.Millisecond // pause after every rows.PageSize items

@@ -43,7 +43,7 @@ func (q *Queue) Trigger(key string) {
 
 // Serve calls the run function for each triggered key until ctx is cancelled. If the key is triggered again meanwhile, the run
 // function is called once more, unless it has itself received that trigger from its channel argument.
-func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
+func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, retriggered <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()
 
@@ -51,9 +51,9 @@ func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key str
 		select {
 		case key := <-q.added:
 			all.Go(func() {
-				again := q.begin(key)
+				retriggered := q.begin(key)
 				for ctx.Err() == nil {
-					run(ctx, key, again)
+					run(ctx, key, retriggered)
 					if !q.runAgain(key) {
 						return
 					}

@@ -59,8 +59,8 @@ var errJWTAsToken = grant.Errorf(vault.Unauthorised,
 
 // ParseToken verifies the token in an Authorization header, and returns its content. The error is grants.ErrNoToken if the header
 // has no bearer token.
-func (tk *Service) ParseToken(ctx context.Context, authorization string) (Bearer, error) {
-	scheme, token, _ := strings.Cut(authorization, " ")
+func (tk *Service) ParseToken(ctx context.Context, authHeader string) (Bearer, error) {
+	scheme, token, _ := strings.Cut(authHeader, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
 		return Bearer{}, grants.ErrNoToken
 	}
@@ -96,7 +96,7 @@ func (tk *Service) ParseToken(ctx context.Context, authorization string) (Bearer
 }
 
 // Authenticate verifies a request's token, which must have one of the scopes, and returns the client.
-func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, need ProofFreshness, scopes ...vault.Scope) (*AuthenticatedCaller, error) {
+func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, freshness ProofFreshness, scopes ...vault.Scope) (*AuthenticatedCaller, error) {
 	b, err := tk.ParseToken(ctx, c.Authorization)
 	if err != nil {
 		return nil, err
@@ -104,46 +104,46 @@ func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, ne
 	if !slices.Contains(scopes, b.Scope) {
 		return nil, grant.Errorf(vault.WrongScope, "this request needs a token with one of the scopes %v", scopes)
 	}
-	return tk.Verify(ctx, c.From, need, b)
+	return tk.Verify(ctx, c.From, freshness, b)
 }
 
 // Verify checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFreshness, b Bearer) (who *AuthenticatedCaller, err error) {
-	who = &AuthenticatedCaller{Token: b, Holder: b.Scope == vault.ScopeHolder}
-	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(b.client), &who.Account); err != nil {
+func (tk *Service) Verify(ctx context.Context, from limit.Source, freshness ProofFreshness, token Bearer) (caller *AuthenticatedCaller, err error) {
+	caller = &AuthenticatedCaller{Token: token, Holder: token.Scope == vault.ScopeHolder}
+	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(token.client), &caller.Account); err != nil {
 		return nil, err
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
-	if need == NewProof && tk.Lookups.AllowLookup(from) {
-		who.ResolvedRecord = tk.Lookups.GetFresh(ctx, b.client)
+	if freshness == NewProof && tk.Lookups.AllowLookup(from) {
+		caller.ResolvedRecord = tk.Lookups.GetFresh(ctx, token.client)
 	}
-	if who.ResolvedRecord == nil || who.IsOlderThanStoredVersion(who.Account) {
-		who.ResolvedRecord = tk.Lookups.GetAtLeastStoredVersion(ctx, b.client, who.Account)
+	if caller.ResolvedRecord == nil || caller.IsOlderThanStoredVersion(caller.Account) {
+		caller.ResolvedRecord = tk.Lookups.GetAtLeastStoredVersion(ctx, token.client, caller.Account)
 	}
 
-	keys := who.PartyIfFresh(lookups.MaxProofAge, tk.Now())
+	keys := caller.PartyIfFresh(lookups.MaxProofAge, tk.Now())
 	err = lookups.RequireProved(keys)
-	if need == LastProof {
-		keys, err = lastKeys(who.ResolvedRecord, who.Account, tk.Now())
+	if freshness == LastProof {
+		keys, err = lastKeys(caller.ResolvedRecord, caller.Account, tk.Now())
 	}
 
 	// A holder signs in with an authentication key, and a company with a signing key.
 	use := registry.UseSign
-	if who.Holder {
+	if caller.Holder {
 		use = registry.UseAuth
 	}
 	switch {
 	case err != nil:
 		return nil, err
-	case keys.Record == nil && who.Holder:
+	case keys.Record == nil && caller.Holder:
 		return nil, grant.Errorf(grant.PassportInactive, "the passport was deactivated or erased")
 	case keys.Record == nil:
 		return nil, grant.Errorf(grant.GranteeInactive, "the organisation was deactivated")
-	case !keys.Lists(b.Key, use):
-		return nil, grant.Errorf(grant.KeyGone, "%s has retired or removed the key used to obtain this token", b.client)
+	case !keys.Lists(token.Key, use):
+		return nil, grant.Errorf(grant.KeyGone, "%s has retired or removed the key used to obtain this token", token.client)
 	}
-	return who, nil
+	return caller, nil
 }
 
 // lastKeys returns the newest keys that any of the provider's gates has verified within MaxProofAgeDuringOutage. It uses the

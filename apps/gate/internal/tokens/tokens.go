@@ -47,12 +47,12 @@ type Request struct {
 }
 
 // Issue authenticates the client, and returns its token.
-func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, err error) {
-	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Lifetime / time.Second)}
+func (tk *Service) Issue(ctx context.Context, req Request) (token vault.Token, err error) {
+	token = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Lifetime / time.Second)}
 	b := Bearer{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Lifetime).Unix()}
 
 	if name, ok := b.Grant(); ok {
-		b.Key, err = tk.forGrant(ctx, name, req, &answer)
+		b.Key, err = tk.forGrant(ctx, name, req, &token)
 	} else {
 		b.Key, err = tk.authenticate(ctx, req.From, req.Assertion, req.Scope)
 	}
@@ -64,8 +64,8 @@ func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, 
 	if err != nil {
 		return vault.Token{}, err
 	}
-	answer.AccessToken = b.Sign(secret)
-	return answer, nil
+	token.AccessToken = b.Sign(secret)
+	return token, nil
 }
 
 const noAction = "" // makes Authorize check only that the grant is valid

@@ -48,9 +48,9 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 }
 
 // ReplaceFile stores f at a location, or deletes the file at that location if f is nil. The old version is moved to the trash,
-// and a deletion is recorded in the revocation journal. heldChange is added to the account's Held total, which grows with a new
+// and a deletion is recorded in the revocation journal. withTrashChange is added to the account's Held total, which grows with a new
 // upload, but not with a move to or from the trash.
-func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, heldChange rows.Usage) {
+func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, withTrashChange rows.Usage) {
 	var counter int64
 	if p := (rows.Folder{}); f == nil && t.Get(rows.PrefixStrandFolder+at.Path, &p) {
 		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
@@ -62,12 +62,12 @@ func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, held
 		f.Counter = journal.NextAccountCounter(t, at.Holder, tr.Now())
 	}
 
-	tr.ReplaceFileWithoutJournal(t, at, f, heldChange, counter)
+	tr.ReplaceFileWithoutJournal(t, at, f, withTrashChange, counter)
 }
 
 // ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. The counter argument is the deletion's counter, or 0.
 // The result is the key of the old version in the trash.
-func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
+func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *rows.File, withTrashChange rows.Usage, counter int64) (trashKey string) {
 	var p rows.Folder
 	var change rows.Usage
 	t.Get(rows.PrefixStrandFolder+at.Path, &p)
@@ -75,7 +75,7 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 	if old := t.File(at); old != nil {
 		old.Act = max(old.Act, counter)
 		id := tr.keep(t, p, at.Name, *old)
-		key = rows.PrefixTrash + string(p.Holder) + "/" + id
+		trashKey = rows.PrefixTrash + string(p.Holder) + "/" + id
 		change.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
 	}
 
@@ -86,15 +86,15 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
 	}
 
-	accounts.AddFolderUsage(t, p, change, heldChange)
+	accounts.AddFolderUsage(t, p, change, withTrashChange)
 	t.RecordFileChange(at) // for the companies that subscribe to changes
-	return key
+	return trashKey
 }
 
-// DeleteFolder moves a folder into the trash, and stores its row. The "by" argument is the cause of the deletion, such as
+// DeleteFolder moves a folder into the trash, and stores its row. The cause of the deletion is a value such as
 // journal.DeletedByMove, and is recorded in the Version field of the journal entry.
-func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
-	if by == journal.DeletedByMove {
+func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, cause string) {
+	if cause == journal.DeletedByMove {
 		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 	}
 
@@ -156,7 +156,7 @@ func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vaul
 
 // Undelete restores a file or a folder from the trash. It ignores the quota, because a key thief could have filled the quota to
 // prevent the restore.
-func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, id string) error {
+func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, itemID string) error {
 	if a.Blocked {
 		return rows.ErrCustomerBlocked
 	}
@@ -167,7 +167,7 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 	return tr.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var d rows.TrashItem
 		var p rows.Folder
-		key := rows.PrefixTrash + string(holder) + "/" + id
+		key := rows.PrefixTrash + string(holder) + "/" + itemID
 		if !t.Get(key, &d) || !t.Get(rows.PrefixStrandFolder+d.Path, &p) || p.Holder != holder {
 			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
@@ -204,19 +204,19 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 // ErrPurgeOnHold means that purges are suspended: see Bin.Purge.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// Purge permanently removes an item from the trash. The key is passport + "/" + ID. The "requested" flag is false if the item has
+// Purge permanently removes an item from the trash. The key is passport + "/" + ID. The byRequest flag is false if the item has
 // merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
 // that journal may undelete the item.
 //
 // Only a requested purge goes into the journal, so a replay never removes a version that merely expired. After a restore from a
 // backup, such a version may be the newest one left.
-func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
+func (tr *Bin) Purge(ctx context.Context, key string, byRequest bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
 	for {
 		var done bool
 		err := tr.Store.Update(ctx, holder, func(t *rows.Txn) (err error) {
-			done, err = tr.purgeBatch(t, holder, key, requested)
+			done, err = tr.purgeBatch(t, holder, key, byRequest)
 			return err
 		})
 		if done || err != nil {

@@ -25,19 +25,19 @@ type TransferMonitor struct {
 	unchecked                int64 // bytes transferred since the last check
 }
 
-// SetAccessChecks starts monitoring. The "ended" function is the cheap per-chunk check, and may be nil. The "allowed" function is
+// SetAccessChecks starts monitoring. checkEnded is the cheap per-chunk check, and may be nil. checkAllowed is
 // the full access check, which runs once a second.
-func (w *TransferMonitor) SetAccessChecks(ended, allowed func() error) {
+func (w *TransferMonitor) SetAccessChecks(checkEnded, checkAllowed func() error) {
 	now := time.Now()
-	*w = TransferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
+	*w = TransferMonitor{checkEnded: checkEnded, checkAllowed: checkAllowed, lastCheck: now, lastFullCheck: now}
 }
 
-// AddTransferred records that n more bytes were transferred.
-func (w *TransferMonitor) AddTransferred(n int64) { w.unchecked += n }
+// AddTransferred records that byteCount more bytes were transferred.
+func (w *TransferMonitor) AddTransferred(byteCount int64) { w.unchecked += byteCount }
 
 // CheckAccessIfDue runs the checks that are due before more bytes are transferred. For each chunk, it passes a new deadline to the
-// renew function.
-func (w *TransferMonitor) CheckAccessIfDue(renew func(time.Time) error) error {
+// setDeadline function.
+func (w *TransferMonitor) CheckAccessIfDue(setDeadline func(time.Time) error) error {
 	now := time.Now()
 	if w.unchecked < ChunkBytes && now.Sub(w.lastCheck) < chunkInterval {
 		return nil
@@ -45,7 +45,7 @@ func (w *TransferMonitor) CheckAccessIfDue(renew func(time.Time) error) error {
 
 	w.unchecked = 0
 	w.lastCheck = now
-	_ = renew(now.Add(chunkTimeout)) // not every server supports deadlines
+	_ = setDeadline(now.Add(chunkTimeout)) // not every server supports deadlines
 
 	switch {
 	case now.Sub(w.lastFullCheck) >= time.Second:

@@ -75,7 +75,7 @@ var ErrFull = grant.Errorf(vault.Full, "the vault's disk is full; try again late
 
 // Begin validates the request's headers, checks the limits, and returns the upload. Before reading, the caller must pass its
 // access checks to Upload.SetAccessChecks. Afterwards it must call Upload.End.
-func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*Upload, error) {
+func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, clientKey jws.Multikey) (*Upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
 	mediaType = mime.FormatMediaType(mediaType, parameters)
@@ -97,7 +97,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	u.connection = connection
 	// After End, every Read fails: the request's body must not be read once the handler has returned.
 	u.End = func() {
-		us.add(client, -1)
+		us.add(clientKey, -1)
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		u.err = cmp.Or(u.err, ErrClientGone)
@@ -123,7 +123,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 		return connection.SetReadDeadline(deadline)
 	}
 
-	if !us.add(client, 1) {
+	if !us.add(clientKey, 1) {
 		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "too many uploads at once: wait for one to finish",
 			RetryAfter: time.Second}
 	}
