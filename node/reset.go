@@ -43,7 +43,7 @@ var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$
 //
 // If ResetData is interrupted, the directory is unusable until ResetData is called again. The error's kind is Unavailable if the
 // node is running.
-func ResetData(config Config) (oldData string, err error) {
+func ResetData(config Config) (oldDataDir string, err error) {
 	config, err = config.complete()
 	if err != nil {
 		return "", err
@@ -58,8 +58,8 @@ func ResetData(config Config) (oldData string, err error) {
 		return "", fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)
 	}
 
-	oldData, err = resetLocked(config)
-	return oldData, errors.Join(err, lock.Release())
+	oldDataDir, err = resetLocked(config)
+	return oldDataDir, errors.Join(err, lock.Release())
 }
 
 func resetLocked(config Config) (oldData string, err error) {
@@ -133,15 +133,16 @@ func checkResetFinished(data string) error {
 }
 
 // PurgeOldData deletes the old-data subdirectories that ResetData has created, and returns their paths. It touches nothing else,
-// so the node may be running. If there is something to delete, it first calls check(), and aborts if that call returns an error.
-func PurgeOldData(config Config, check func() error) (deleted []string, err error) {
+// so the node may be running. If there is something to delete, it first calls beforeDelete(), and aborts if that call returns an
+// error.
+func PurgeOldData(config Config, beforeDelete func() error) (deletedDirs []string, err error) {
 	config, err = config.complete()
 	if err != nil {
 		return nil, err
 	}
 	names, err := namesIn(config.Data, oldDataName.MatchString)
 	if err == nil && len(names) > 0 {
-		err = check()
+		err = beforeDelete()
 	}
 	if err != nil {
 		return nil, err
@@ -150,11 +151,11 @@ func PurgeOldData(config Config, check func() error) (deleted []string, err erro
 	for _, name := range names {
 		path := filepath.Join(config.Data, name)
 		if err := deleteOldData(path); err != nil {
-			return deleted, fmt.Errorf("cannot delete the old data: %w", err)
+			return deletedDirs, fmt.Errorf("cannot delete the old data: %w", err)
 		}
-		deleted = append(deleted, path)
+		deletedDirs = append(deletedDirs, path)
 	}
-	return deleted, checkResetFinished(config.Data)
+	return deletedDirs, checkResetFinished(config.Data)
 }
 
 func deleteOldData(path string) error {

@@ -33,10 +33,10 @@ func Replace(path string, content []byte, mode fs.FileMode) error {
 	return WriteVia(filepath.Join(filepath.Dir(path), ".new-"+rand.Text()), path, bytes.NewReader(content), mode)
 }
 
-// WriteVia atomically replaces the file at path, by writing the file tmp and renaming it. tmp must be on the same file system,
-// and must have no other writer. Only a crash leaves tmp behind.
-func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
-	f, err := createAnew(tmp, mode)
+// WriteVia atomically replaces the file at path, by writing the file tempPath and renaming it. tempPath must be on the same file
+// system, and must have no other writer. Only a crash leaves tempPath behind.
+func WriteVia(tempPath, path string, content io.Reader, mode fs.FileMode) error {
+	f, err := createAnew(tempPath, mode)
 	if err != nil {
 		return err
 	}
@@ -53,10 +53,10 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 	err = errors.Join(err, closeErr)
 
 	if err == nil {
-		err = hostfs.Rename(tmp, path)
+		err = hostfs.Rename(tempPath, path)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("write %s: %w", path, err), hostfs.Remove(tmp))
+		return errors.Join(fmt.Errorf("write %s: %w", path, err), hostfs.Remove(tempPath))
 	}
 	return SyncDir(filepath.Dir(path))
 }

@@ -68,10 +68,10 @@ type Error struct {
 	Err      error
 }
 
-// Wrap attaches t to err. subjects are the hint's format arguments. A *registry.Error keeps its type, because callers may use a
+// Wrap attaches t to err. hintArgs are the hint's format arguments. A *registry.Error keeps its type, because callers may use a
 // type assertion.
-func (t *Tag) Wrap(err error, subjects ...any) error {
-	marked := &Error{t, subjects, err}
+func (t *Tag) Wrap(err error, hintArgs ...any) error {
+	marked := &Error{t, hintArgs, err}
 	if e, ok := err.(*registry.Error); ok {
 		refusal := *e
 		refusal.Cause = marked

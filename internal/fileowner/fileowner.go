@@ -96,30 +96,30 @@ func CanUse(dir string) bool {
 	}
 }
 
-// PrepareWriteAsRoot prepares for root to write in another user's directory. lock is the path of the directory's lock file. The
+// PrepareWriteAsRoot prepares for root to write in another user's directory. lockPath is the directory's lock file. The
 // caller must hold the lock, and the file's modification time must be the time of locking.
 //
-// The lock file belongs to root until giveBack has chowned all new files to the directory's owner. So if root's command crashes,
-// the service fails at once on the lock file, and not later on some other file. PrepareWriteAsRoot does nothing unless this process
-// is root.
-func PrepareWriteAsRoot(lock string) (giveBack func() error) {
-	dir := filepath.Dir(lock)
+// The lock file belongs to root until restoreOwner has chowned all new files to the directory's owner. So if root's command
+// crashes, the service fails at once on the lock file, and not later on some other file. PrepareWriteAsRoot does nothing unless
+// this process is root.
+func PrepareWriteAsRoot(lockPath string) (restoreOwner func() error) {
+	dir := filepath.Dir(lockPath)
 	to, ok := guest(dir)
 	if !ok {
 		return func() error { return nil }
 	}
 
 	since := time.Now()
-	if info, err := os.Lstat(lock); err == nil && isRoots(info) {
+	if info, err := os.Lstat(lockPath); err == nil && isRoots(info) {
 		since = info.ModTime() // an earlier root process crashed: cover its files too
 	}
-	_ = os.Lchown(lock, 0, 0) // some file systems have no owners
+	_ = os.Lchown(lockPath, 0, 0) // some file systems have no owners
 
 	return func() error {
-		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
+		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lockPath)); err != nil { // file times can be coarse
 			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, UserName(to.uid), err)
 		}
-		ChownToDirOwner(lock)
+		ChownToDirOwner(lockPath)
 		return nil
 	}
 }

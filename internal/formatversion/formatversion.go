@@ -7,24 +7,24 @@ import (
 	"fmt"
 )
 
-// Check returns an error if version is higher than known, which is the newest format version that this release reads. The "what"
-// argument names the data, such as "the bundle".
-func Check(what string, version, known int) error {
-	if version <= known {
+// Check returns an error if version is higher than maxVersion, which is the newest format version that this release reads. dataName
+// names the data, such as "the bundle".
+func Check(dataName string, version, maxVersion int) error {
+	if version <= maxVersion {
 		return nil
 	}
 	return fmt.Errorf("%s has format version %d, and this release reads up to %d: it is from a newer release, so upgrade dcann",
-		what, version, known)
+		dataName, version, maxVersion)
 }
 
 // CheckJSON is like Check, but reads the version from the member "v" of a JSON object. It ignores all other members, since a
-// newer version may have changed them. It returns nil if text is not such an object.
-func CheckJSON(what string, text []byte, known int) error {
+// newer version may have changed them. It returns nil if document is not such an object.
+func CheckJSON(dataName string, document []byte, maxVersion int) error {
 	var object struct {
 		V int `json:"v"`
 	}
-	if json.Unmarshal(text, &object) != nil {
+	if json.Unmarshal(document, &object) != nil {
 		return nil
 	}
-	return Check(what, object.V, known)
+	return Check(dataName, object.V, maxVersion)
 }

@@ -28,8 +28,8 @@ func ParseRequestID(header map[string][]string) string {
 }
 
 // ParseRequestURN returns the request ID in a problem document's "instance" member, or "" if there is no valid ID.
-func ParseRequestURN(instance string) string {
-	if id, ok := strings.CutPrefix(instance, RequestURNPrefix); ok && ValidRequestID(id) {
+func ParseRequestURN(urn string) string {
+	if id, ok := strings.CutPrefix(urn, RequestURNPrefix); ok && ValidRequestID(id) {
 		return id
 	}
 	return ""

@@ -42,9 +42,9 @@ func AddLogAttrs(r *http.Request, args ...any) {
 
 // MarkRequestFailed records why an admin request failed. The request is logged as failed even if status 200 was already sent.
 // Only the first error is kept, so a handler can log a less detailed error than it returns to the operator.
-func MarkRequestFailed(r *http.Request, why error) {
+func MarkRequestFailed(r *http.Request, err error) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
-		c.failure = why
+		c.failure = err
 	}
 }
 

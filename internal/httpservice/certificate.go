@@ -113,31 +113,31 @@ func (c *Certificate) ExpiryTime() time.Time { return chainExpiry(c.current.Load
 // file fails every attempt in the same way.
 type CertReloadLogger struct{ last, lastWarning string }
 
-// LogResult logs the result of a reload attempt. The "about" arguments are log attributes that describe the loaded certificate.
-func (l *CertReloadLogger) LogResult(log *slog.Logger, what string, changed bool, err error, about ...any) {
+// LogResult logs the result of a reload attempt. The attrs arguments are log attributes that describe the loaded certificate.
+func (l *CertReloadLogger) LogResult(log *slog.Logger, subject string, changed bool, err error, attrs ...any) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
 	if text != "" && text != l.last {
-		log.Error(what+" not reloaded, the old one stays", "error", err)
+		log.Error(subject+" not reloaded, the old one stays", "error", err)
 	}
 	if changed {
-		log.Info(what+" reloaded", about...)
+		log.Info(subject+" reloaded", attrs...)
 	}
 	l.last = text
 }
 
 // ReloadAndLog calls Reload, and logs the result and any new validity warning.
-func (c *Certificate) ReloadAndLog(log *slog.Logger, results *CertReloadLogger) {
+func (c *Certificate) ReloadAndLog(log *slog.Logger, reloadLogger *CertReloadLogger) {
 	changed, err := c.Reload()
-	results.LogResult(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
+	reloadLogger.LogResult(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
 
 	warning := c.ValidityWarning()
-	if warning != "" && warning != results.lastWarning {
+	if warning != "" && warning != reloadLogger.lastWarning {
 		log.Warn("certificate needs renewal", "why", warning, "file", c.certFile)
 	}
-	results.lastWarning = warning
+	reloadLogger.lastWarning = warning
 }
 
 // Leaf returns the certificate in use.

@@ -188,7 +188,7 @@ func (c *LimitedListener) CloseActiveConnections() {
 }
 
 // ConnectionCounts returns how many connections are open, how many were closed to make room, and how many were refused.
-func (c *LimitedListener) ConnectionCounts() (open int, gaveWay, refused uint64) {
+func (c *LimitedListener) ConnectionCounts() (open int, evicted, refused uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.open), c.gaveWay, c.refused

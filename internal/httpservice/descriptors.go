@@ -24,4 +24,4 @@ func OpenFileLimit() (int, error) {
 }
 
 // ConnectionLimit returns the public listener's maximum number of connections, given the process's open file limit.
-func ConnectionLimit(descriptors int) int { return min(MaxConnections, descriptors/2) }
+func ConnectionLimit(maxOpenFiles int) int { return min(MaxConnections, maxOpenFiles/2) }

@@ -21,11 +21,11 @@ var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another p
 
 // ClassifyOpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the
 // cause may be temporary.
-func ClassifyOpenError(what string, err error) error {
+func ClassifyOpenError(resource string, err error) error {
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%s is %w", what, ErrAddressInUse)
+		return fmt.Errorf("%s is %w", resource, ErrAddressInUse)
 	// Just after boot, the IP address or DNS may not be up yet. Report Unavailable, because a service manager does not restart a
 	// server whose configuration is invalid.
 	case errors.Is(err, pemfile.ErrKeyMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:

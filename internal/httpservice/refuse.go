@@ -7,9 +7,9 @@ import (
 )
 
 // WriteError is like http.Error, and also sends the cause code, if any, in the header cause.HeaderName.
-func WriteError(w http.ResponseWriter, status int, text string, why cause.Cause) {
-	if why != "" {
-		w.Header().Set(cause.HeaderName, string(why))
+func WriteError(w http.ResponseWriter, status int, message string, causeCode cause.Cause) {
+	if causeCode != "" {
+		w.Header().Set(cause.HeaderName, string(causeCode))
 	}
-	http.Error(w, text, status)
+	http.Error(w, message, status)
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// WithStallTimeout wraps w so that a write fails if it blocks for longer than limit because the client is not reading. It never
+// WithStallTimeout wraps w so that a write fails if it blocks for longer than timeout because the client is not reading. It never
 // extends the connection's deadline.
-func WithStallTimeout(w http.ResponseWriter, limit time.Duration) io.Writer {
-	return stallWriter{w, limit}
+func WithStallTimeout(w http.ResponseWriter, timeout time.Duration) io.Writer {
+	return stallWriter{w, timeout}
 }
 
 type stallWriter struct {

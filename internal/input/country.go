@@ -12,8 +12,8 @@ import (
 
 // ParseCountry parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two
 // letters; CountryWarning detects unassigned codes. The error does not include the input.
-func ParseCountry(typed string) (registry.Country, error) {
-	code := lower(CleanToken(typed))
+func ParseCountry(userInput string) (registry.Country, error) {
+	code := lower(CleanToken(userInput))
 	if region, err := language.ParseRegion(code); err == nil && lower(region.ISO3()) == code && region.IsCountry() {
 		code = lower(region.String())
 	}

@@ -49,8 +49,8 @@ func ReadStatement(path string) ([]byte, error) {
 }
 
 // ReadJSONFile reads a file and cleans it up with the function JSON. Strings are not modified, so signed values stay valid.
-func ReadJSONFile(path string, limit int) ([]byte, error) {
-	text, err := ReadFile(path, limit)
+func ReadJSONFile(path string, maxBytes int) ([]byte, error) {
+	text, err := ReadFile(path, maxBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -62,22 +62,22 @@ func ReadJSONFile(path string, limit int) ([]byte, error) {
 
 // CertificatesToPEM converts the content of a certificate or key file to clean PEM. It also accepts DER certificates, which Windows
 // exports.
-func CertificatesToPEM(saved []byte, name string) (blocks []byte, err error) {
-	if certificates, err := x509.ParseCertificates(saved); err == nil {
+func CertificatesToPEM(content []byte, fileName string) (pemText []byte, err error) {
+	if certificates, err := x509.ParseCertificates(content); err == nil {
 		for _, c := range certificates {
-			blocks = append(blocks, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
+			pemText = append(pemText, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
 		}
-		return blocks, nil
+		return pemText, nil
 	}
-	text, err := DecodeText(saved, name)
+	text, err := DecodeText(content, fileName)
 	return CleanPEM(text), err
 }
 
-// ReadLimited reads r without any clean-up, and fails if it has more than limit bytes. Its errors are usage errors.
-func ReadLimited(r io.Reader, name string, limit int) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
-	if err == nil && len(text) > limit {
-		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+// ReadLimited reads r without any clean-up, and fails if it has more than maxBytes bytes. Its errors are usage errors.
+func ReadLimited(r io.Reader, sourceName string, maxBytes int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(maxBytes)+1))
+	if err == nil && len(text) > maxBytes {
+		err = fmt.Errorf("%s is too long: expected at most %d bytes", sourceName, maxBytes)
 	}
 	if err != nil {
 		return nil, errtag.Usage(err)

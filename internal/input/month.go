@@ -7,9 +7,9 @@ import (
 
 // ParseMonth parses a month in one of several formats, and returns it in the form 2026-01. It rejects a full date, because the user
 // may not have meant the whole month.
-func ParseMonth(typed string) (string, error) {
+func ParseMonth(userInput string) (string, error) {
 	for _, layout := range []string{"2006-1", "2006/1", "2006.1", "1-2006", "1/2006", "1.2006", "January 2006", "Jan 2006"} {
-		if t, err := time.Parse(layout, spaced(typed)); err == nil {
+		if t, err := time.Parse(layout, spaced(userInput)); err == nil {
 			return t.Format("2006-01"), nil
 		}
 	}

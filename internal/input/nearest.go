@@ -16,13 +16,13 @@ func fold(name string) string {
 	}, lower(TrimSpaceAndQuotes(name)))
 }
 
-// ParseChoice returns the valid value that matches typed, ignoring case, quotes, whitespace, hyphens and underscores. The error lists
-// the valid values and suggests the closest. It does not include the input.
-func ParseChoice(typed string, valid ...string) (string, error) {
-	if i := slices.IndexFunc(valid, func(v string) bool { return fold(v) == fold(typed) }); i >= 0 {
-		return valid[i], nil
+// ParseChoice returns the valid value that matches userInput, ignoring case, quotes, whitespace, hyphens and underscores. The error
+// lists the valid values and suggests the closest. It does not include the input.
+func ParseChoice(userInput string, choices ...string) (string, error) {
+	if i := slices.IndexFunc(choices, func(v string) bool { return fold(v) == fold(userInput) }); i >= 0 {
+		return choices[i], nil
 	}
-	return "", fmt.Errorf("expected %s%s", list(valid), DidYouMean(typed, valid))
+	return "", fmt.Errorf("expected %s%s", list(choices), DidYouMean(userInput, choices))
 }
 
 func list(values []string) string {
@@ -32,9 +32,9 @@ func list(values []string) string {
 	return strings.Join(values, "")
 }
 
-// DidYouMean returns an error message suffix that suggests the valid values closest to typed, or "" if none is close.
-func DidYouMean(typed string, valid []string) string {
-	return FormatSuggestions(ClosestMatches(typed, valid))
+// DidYouMean returns an error message suffix that suggests the valid values closest to userInput, or "" if none is close.
+func DidYouMean(userInput string, choices []string) string {
+	return FormatSuggestions(ClosestMatches(userInput, choices))
 }
 
 // FormatSuggestions returns an error message suffix such as ": did you mean resolve?", or "" if values is empty.
@@ -45,17 +45,17 @@ func FormatSuggestions(values []string) string {
 	return ": did you mean " + list(values) + "?"
 }
 
-// ClosestMatches returns up to three valid values for which typed may be a typo or an abbreviation. Only the values that tie for the
-// best match are returned.
-func ClosestMatches(typed string, valid []string) (near []string) {
-	word := fold(typed)
+// ClosestMatches returns up to three valid values for which userInput may be a typo or an abbreviation. Only the values that tie
+// for the best match are returned.
+func ClosestMatches(userInput string, choices []string) (matches []string) {
+	word := fold(userInput)
 	if word == "" || len(word) > 100 {
 		return nil
 	}
 
 	const begins, contains = 3, 5 // ranks of prefix and substring matches. The lowest rank wins, and each typo adds 2.
 	best := 7
-	for _, v := range valid {
+	for _, v := range choices {
 		name := fold(v)
 		rank := best + 1
 		if slips := distance(word, name); slips <= max(1, len(word)/3) && slips < len(word) {
@@ -71,16 +71,16 @@ func ClosestMatches(typed string, valid []string) (near []string) {
 
 		if rank < best {
 			best = rank
-			near = nil
+			matches = nil
 		}
 		if rank == best {
-			near = append(near, v)
+			matches = append(matches, v)
 		}
 	}
 
-	slices.SortFunc(near, func(a, b string) int { return 2*(len(a)-len(b)) + strings.Compare(a, b) })
-	near = slices.Compact(near)
-	return near[:min(len(near), 3)]
+	slices.SortFunc(matches, func(a, b string) int { return 2*(len(a)-len(b)) + strings.Compare(a, b) })
+	matches = slices.Compact(matches)
+	return matches[:min(len(matches), 3)]
 }
 
 // distance returns how many bytes must be inserted, removed, replaced or swapped with a neighbour to turn a into b.

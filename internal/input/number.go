@@ -17,8 +17,8 @@ var (
 
 // NormaliseInt prepares an integer that a user typed for strconv.ParseInt with base 0. It removes thousands separators. It also
 // removes leading zeros, which would make the number octal. Any other text is only trimmed.
-func NormaliseInt(typed string) string {
-	text := spaced(typed)
+func NormaliseInt(userInput string) string {
+	text := spaced(userInput)
 	if grouped.MatchString(text) {
 		return strings.NewReplacer(",", "", ".", "", " ", "", "'", "", "’", "").Replace(text)
 	}
@@ -27,13 +27,13 @@ func NormaliseInt(typed string) string {
 
 // NormaliseAmount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it
 // may be a thousands separator.
-func NormaliseAmount(typed string) string {
-	return cents.ReplaceAllString(TrimSpaceAndQuotes(typed), "$1.$2")
+func NormaliseAmount(userInput string) string {
+	return cents.ReplaceAllString(TrimSpaceAndQuotes(userInput), "$1.$2")
 }
 
 // ParseBool is like strconv.ParseBool, but ignores case and also accepts yes, no, on and off.
-func ParseBool(typed string) (bool, error) {
-	switch lower(TrimSpaceAndQuotes(typed)) {
+func ParseBool(userInput string) (bool, error) {
+	switch lower(TrimSpaceAndQuotes(userInput)) {
 	case "true", "t", "1", "yes", "y", "on":
 		return true, nil
 	case "false", "f", "0", "no", "n", "off":
@@ -47,13 +47,13 @@ var days = regexp.MustCompile(`^p?(\d{0,4}) ?(|d|days?|w|weeks?)$`)
 // NormaliseDays converts a period that a user typed to the form that registry.ParseDays accepts: 90d, "90 days" and 90 become
 // P90D, and 2w becomes P14D. Any other text is only trimmed, so the parser rejects it. Months and years are not supported,
 // because their length varies.
-func NormaliseDays(typed string) string {
-	m := days.FindStringSubmatch(lower(spaced(typed)))
+func NormaliseDays(userInput string) string {
+	m := days.FindStringSubmatch(lower(spaced(userInput)))
 	if m == nil {
-		return TrimSpaceAndQuotes(typed)
+		return TrimSpaceAndQuotes(userInput)
 	}
 	if m[1] == "" && m[2] != "day" && m[2] != "week" {
-		return TrimSpaceAndQuotes(typed)
+		return TrimSpaceAndQuotes(userInput)
 	}
 
 	n, err := strconv.Atoi(m[1])
@@ -68,8 +68,8 @@ func NormaliseDays(typed string) string {
 
 // NormaliseFrequency converts a frequency that a user typed to the form that registry.ParseFrequency accepts: 4/30d becomes
 // 4/P30D, and 1/week becomes 1/P7D.
-func NormaliseFrequency(typed string) string {
-	count, span, ok := strings.Cut(TrimSpaceAndQuotes(typed), "/")
+func NormaliseFrequency(userInput string) string {
+	count, span, ok := strings.Cut(TrimSpaceAndQuotes(userInput), "/")
 	if !ok {
 		return count
 	}

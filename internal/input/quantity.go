@@ -17,8 +17,8 @@ var (
 )
 
 // spaced trims a value, and replaces each run of whitespace in it with one space.
-func spaced(typed string) string {
-	return strings.Join(strings.FieldsFunc(TrimSpaceAndQuotes(typed), isBlank), " ")
+func spaced(userInput string) string {
+	return strings.Join(strings.FieldsFunc(TrimSpaceAndQuotes(userInput), isBlank), " ")
 }
 
 const day = 24 * time.Hour
@@ -36,8 +36,8 @@ var errDuration = errors.New("expected a duration such as 90s or 1h30m, or in da
 // ParseDuration is like time.ParseDuration, but also accepts days (24 hours), weeks, spelled-out units and capitals, as in 3d, 1d12h
 // or "5 min". It rejects months and years, whose length varies, and a number without a unit. The error does not include the
 // input.
-func ParseDuration(typed string) (time.Duration, error) {
-	rest := spaced(typed)
+func ParseDuration(userInput string) (time.Duration, error) {
+	rest := spaced(userInput)
 	if d, err := time.ParseDuration(rest); err == nil {
 		return d, nil
 	}
@@ -77,8 +77,8 @@ var sizeUnits = map[string]int64{
 var errSize = errors.New("expected a number of bytes, or one with kB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 512MiB")
 
 // ParseSize parses a byte count with an optional unit. 1GB is 1000³ bytes, and 1GiB is 1024³. The error does not include the input.
-func ParseSize(typed string) (int64, error) {
-	text := spaced(typed)
+func ParseSize(userInput string) (int64, error) {
+	text := spaced(userInput)
 	m := quantity.FindStringSubmatch(text)
 	if m == nil || m[0] != text || thousands.MatchString(text) {
 		return 0, errSize

@@ -31,10 +31,10 @@ func (v Vocabulary) Terms() []dpv.Term {
 // TermName returns a term's short name, which is the part of its IRI after the "#".
 func TermName(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
 
-// ParseTerm returns the name of the term whose name or label matches typed, ignoring case and a "pd:" or "dpv:" prefix. A full IRI is
-// returned unchanged. The error suggests the closest terms, and does not include the input.
-func (v Vocabulary) ParseTerm(typed string) (string, error) {
-	word := TrimSpaceAndQuotes(typed)
+// ParseTerm returns the name of the term whose name or label matches userInput, ignoring case and a "pd:" or "dpv:" prefix. A full
+// IRI is returned unchanged. The error suggests the closest terms, and does not include the input.
+func (v Vocabulary) ParseTerm(userInput string) (string, error) {
+	word := TrimSpaceAndQuotes(userInput)
 	if prefix, rest, ok := strings.Cut(word, ":"); ok && (lower(prefix) == "pd" || lower(prefix) == "dpv") {
 		word = rest
 	} else if ok {

@@ -20,17 +20,17 @@ const (
 )
 
 // ReadFile reads a text file with Reader.ReadAll. The error is fs.ErrNotExist if the file is missing.
-func ReadFile(path string, limit int) ([]byte, error) {
+func ReadFile(path string, maxBytes int) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 
-	if info, err := f.Stat(); err == nil && info.Size() > max(maxSavedPerByte*int64(limit), largeFile) {
-		return nil, tooLong(path, limit)
+	if info, err := f.Stat(); err == nil && info.Size() > max(maxSavedPerByte*int64(maxBytes), largeFile) {
+		return nil, tooLong(path, maxBytes)
 	}
-	return NewReader(f).ReadAll(path, limit)
+	return NewReader(f).ReadAll(path, maxBytes)
 }
 
 func tooLong(name string, limit int) error {
@@ -38,8 +38,8 @@ func tooLong(name string, limit int) error {
 }
 
 // DecodeText decodes the content of a text file with Reader.ReadAll.
-func DecodeText(saved []byte, name string) ([]byte, error) {
-	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // converting UTF-16 to UTF-8 may add 50%
+func DecodeText(content []byte, sourceName string) ([]byte, error) {
+	return NewReader(bytes.NewReader(content)).ReadAll(sourceName, 2*len(content)) // converting UTF-16 to UTF-8 may add 50%
 }
 
 // CheckUTF8 returns an error that names the first line of text that is not UTF-8.
@@ -60,14 +60,14 @@ func InvalidUTF8Error(line int) error {
 }
 
 // ReadAll returns the whole text, with trailing whitespace removed from each line. A file that needs no clean-up is returned
-// unchanged. The limit is in bytes after decoding. Errors begin with name.
-func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+// unchanged. maxBytes applies after decoding. Errors begin with sourceName.
+func (r *Reader) ReadAll(sourceName string, maxBytes int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(maxBytes)+1))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("%s: %w", sourceName, err)
 	}
-	if len(text) > limit {
-		return nil, tooLong(name, limit)
+	if len(text) > maxBytes {
+		return nil, tooLong(sourceName, maxBytes)
 	}
 
 	trimmed := text[:0]
@@ -83,13 +83,13 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 }
 
 // CleanPEM removes the indentation and empty lines that PEM text picks up in an email or a configuration file.
-func CleanPEM(text []byte) (blocks []byte) {
+func CleanPEM(text []byte) (cleaned []byte) {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSpace(NormaliseSpaces(line))
 		if len(line) > 0 {
-			blocks = append(blocks, line...)
-			blocks = append(blocks, '\n')
+			cleaned = append(cleaned, line...)
+			cleaned = append(cleaned, '\n')
 		}
 	}
-	return blocks
+	return cleaned
 }

@@ -25,7 +25,7 @@ const maxWork = 20
 
 // Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which "age --decrypt" can also
 // open. Encrypt takes about a second.
-func Encrypt(file []byte, passphrase string) ([]byte, error) {
+func Encrypt(content []byte, passphrase string) ([]byte, error) {
 	recipient, err := age.NewScryptRecipient(passphrase)
 	if err != nil {
 		return nil, err
@@ -36,16 +36,16 @@ func Encrypt(file []byte, passphrase string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = w.Write(file)
+	_, err = w.Write(content)
 	err = errors.Join(err, w.Close(), text.Close())
 	return encrypted.Bytes(), err
 }
 
 // Decrypt decrypts a file for which Parse returned ErrEncrypted. For an age file it returns the original content, and for an
 // OpenSSH key it returns PKCS#8. Pass the result to Parse.
-func Decrypt(file []byte, passphrase string) ([]byte, error) {
-	if !isAge(file) {
-		return decryptSSH(savedPEM(file), passphrase)
+func Decrypt(content []byte, passphrase string) ([]byte, error) {
+	if !isAge(content) {
+		return decryptSSH(savedPEM(content), passphrase)
 	}
 
 	identity, err := age.NewScryptIdentity(passphrase)
@@ -54,21 +54,21 @@ func Decrypt(file []byte, passphrase string) ([]byte, error) {
 	}
 	identity.SetMaxWorkFactor(maxWork)
 
-	plain, err := age.Decrypt(unarmored(file), identity)
+	plain, err := age.Decrypt(unarmored(content), identity)
 	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
-		if IsEncryptedToAgeKey(file) {
+		if IsEncryptedToAgeKey(content) {
 			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
 				"decrypt it with age, by passing <(age -d -i IDENTITY FILE) in place of the file name")
 		}
 		return nil, ErrPassphrase
 	}
 	if err == nil {
-		file, err = io.ReadAll(plain)
+		content, err = io.ReadAll(plain)
 	}
 	if err != nil {
 		return nil, cause.FileDamaged.Attach(fmt.Errorf("the encrypted file is damaged, or from a newer release: %w", err))
 	}
-	return file, nil
+	return content, nil
 }
 
 func decryptSSH(text []byte, passphrase string) ([]byte, error) {
@@ -93,8 +93,8 @@ func isAge(file []byte) bool {
 
 // IsEncryptedToAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a
 // file.
-func IsEncryptedToAgeKey(file []byte) bool {
-	_, err := age.Decrypt(unarmored(file), noIdentity{})
+func IsEncryptedToAgeKey(content []byte) bool {
+	_, err := age.Decrypt(unarmored(content), noIdentity{})
 	header, ok := errors.AsType[*age.NoIdentityMatchError](err)
 	return ok && !slices.Contains(header.StanzaTypes, "scrypt")
 }

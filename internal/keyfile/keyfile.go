@@ -40,15 +40,15 @@ const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 
 // Parse parses an unencrypted key file. For an encrypted file it returns ErrEncrypted, along with Key.Public if the format stores
 // the public key in the clear.
-func Parse(file []byte) (Key, error) {
-	if isAge(file) {
+func Parse(content []byte) (Key, error) {
+	if isAge(content) {
 		return Key{}, ErrEncrypted
 	}
-	if key, err := parseDER(file); !errors.Is(err, errNotDER) {
+	if key, err := parseDER(content); !errors.Is(err, errNotDER) {
 		return key, err
 	}
 
-	text, err := input.DecodeText(file, "expected a key")
+	text, err := input.DecodeText(content, "expected a key")
 	if err != nil {
 		return Key{}, err
 	}
@@ -85,8 +85,8 @@ func Parse(file []byte) (Key, error) {
 }
 
 // ParseMultikey parses a typed or pasted Multikey, with or without the prefix "did:key:".
-func ParseMultikey(typed string) (jws.PublicKey, error) {
-	return jws.ParseMultikey(strings.TrimPrefix(input.CleanToken(typed), "did:key:"))
+func ParseMultikey(userInput string) (jws.PublicKey, error) {
+	return jws.ParseMultikey(strings.TrimPrefix(input.CleanToken(userInput), "did:key:"))
 }
 
 var errSeveral = errors.New("the file has several keys: expected one; give each a file of its own")

@@ -53,11 +53,11 @@ type Signer struct {
 
 // Key reads the private key that a flag names. The flag's value is the path of a key file or, if there is no such file, the name
 // of a key in the wallet directory. Its errors are usage errors.
-func (ring *Keyring) Key(name string) (Signer, error) {
-	file, inWallet := ring.KeyPath(name)
+func (ring *Keyring) Key(nameOrPath string) (Signer, error) {
+	file, inWallet := ring.KeyPath(nameOrPath)
 	key, err := ring.ReadPrivateKey(file)
 	if err != nil && !exists(file) {
-		return Signer{}, errtag.Usagef("%w%s", err, ring.nearKey(name))
+		return Signer{}, errtag.Usagef("%w%s", err, ring.nearKey(nameOrPath))
 	} else if err != nil {
 		return Signer{}, errtag.Usage(err)
 	}
@@ -65,32 +65,32 @@ func (ring *Keyring) Key(name string) (Signer, error) {
 }
 
 // KeyPath resolves a key flag's value to a file path. inWallet reports whether the key was found by name in the wallet directory.
-func (ring *Keyring) KeyPath(name string) (file string, inWallet bool) {
-	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
-		return name, false
+func (ring *Keyring) KeyPath(nameOrPath string) (file string, inWallet bool) {
+	if _, err := os.Stat(nameOrPath); !errors.Is(err, fs.ErrNotExist) {
+		return nameOrPath, false
 	}
-	file, ok := ring.env.WalletDir().KeyFile(name)
+	file, ok := ring.env.WalletDir().KeyFile(nameOrPath)
 	if !ok {
-		return name, false
+		return nameOrPath, false
 	}
 	if _, err := os.Stat(file); err != nil {
-		return name, false
+		return nameOrPath, false
 	}
 	return file, true
 }
 
 // ResolvePublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method accepts.
 // The result "private" is nil unless the file holds the private key.
-func (ring *Keyring) ResolvePublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
-	if key, err := jws.ParseMultikey(arg); err == nil {
+func (ring *Keyring) ResolvePublicKey(keyOrFile string) (public jws.Multikey, private *Signer, err error) {
+	if key, err := jws.ParseMultikey(keyOrFile); err == nil {
 		return key.Multikey(), nil, nil
 	}
 
-	file, inWallet := ring.KeyPath(arg)
+	file, inWallet := ring.KeyPath(keyOrFile)
 	k, err := ring.OpenKey(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !exists(file):
-		return ring.typedKey(arg)
+		return ring.typedKey(keyOrFile)
 	case err != nil:
 		return "", nil, errtag.Usage(err)
 	case k.Private != nil:

@@ -34,10 +34,10 @@ type Budget struct {
 	held map[netip.Prefix]int64 // keyed by /32, /64 and /48; has no zero entries
 }
 
-// Acquire reserves n units for a client. The caller returns them with Release. The error's kind is Quota if the client already
+// Acquire reserves units for a client. The caller returns them with Release. The error's kind is Quota if the client already
 // holds some units and would exceed its share. For any other rejection it is Unavailable.
-func (b *Budget) Acquire(from Source, n int64) error {
-	return b.takeOf(b.Total, from, n)
+func (b *Budget) Acquire(client Source, units int64) error {
+	return b.takeOf(b.Total, client, units)
 }
 
 // takeOf is like Acquire, but uses total in place of b.Total.
@@ -69,13 +69,13 @@ func (b *Budget) refuse(n int64, kind registry.Kind) error {
 	return b.Refuse(kind)
 }
 
-// Release returns n units that Acquire reserved.
-func (b *Budget) Release(from Source, n int64) {
-	b.used.Add(-n)
-	if !from.Exempt {
+// Release returns units that Acquire reserved.
+func (b *Budget) Release(client Source, units int64) {
+	b.used.Add(-units)
+	if !client.Exempt {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.add(from, -n)
+		b.add(client, -units)
 	}
 }
 
@@ -83,10 +83,10 @@ func (b *Budget) Release(from Source, n int64) {
 func (b *Budget) Used() int64 { return b.used.Load() }
 
 // UsedBy returns the amount that a client's address holds.
-func (b *Budget) UsedBy(from Source) int64 {
+func (b *Budget) UsedBy(client Source) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.held[from.Address]
+	return b.held[client.Address]
 }
 
 // add adds n to what a client holds. The caller holds b.mu.

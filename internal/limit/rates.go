@@ -14,52 +14,55 @@ import (
 // *RateLimiter allows everything.
 type RateLimiter struct{ address, site *TokenBuckets[netip.Addr] }
 
-// NewRateLimiter returns a limiter with a token bucket for each address. rate is in tokens per second, and burst is the bucket's
+// NewRateLimiter returns a limiter with a token bucket for each address. perSecond is the refill rate, and burst is the bucket's
 // size.
-func NewRateLimiter(rate, burst float64) *RateLimiter {
-	return &RateLimiter{NewTokenBuckets[netip.Addr](rate, burst), NewTokenBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
+func NewRateLimiter(perSecond, burst float64) *RateLimiter {
+	return &RateLimiter{
+		address: NewTokenBuckets[netip.Addr](perSecond, burst),
+		site:    NewTokenBuckets[netip.Addr](perSecond*wire.SiteShares, burst*wire.SiteShares),
+	}
 }
 
-// Take consumes n of the client's tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
-func (r *RateLimiter) Take(from Source, n float64, now time.Time) (wait time.Duration) {
-	if r == nil || from.Exempt {
+// Take consumes the client's tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
+func (r *RateLimiter) Take(client Source, tokens float64, now time.Time) (wait time.Duration) {
+	if r == nil || client.Exempt {
 		return 0
 	}
-	wait = r.address.Take(from.Address.Addr(), n, now)
-	if wait > 0 || !from.Site.IsValid() {
+	wait = r.address.Take(client.Address.Addr(), tokens, now)
+	if wait > 0 || !client.Site.IsValid() {
 		return wait
 	}
-	wait = r.site.Take(from.Site.Addr(), n, now)
+	wait = r.site.Take(client.Site.Addr(), tokens, now)
 	if wait > 0 {
-		r.address.Refund(from.Address.Addr(), n, now)
+		r.address.Refund(client.Address.Addr(), tokens, now)
 	}
 	return wait
 }
 
-// Refund returns n tokens to the client. A negative n charges -n more tokens, even if that exceeds the limit.
-func (r *RateLimiter) Refund(from Source, n float64, now time.Time) {
-	if r == nil || from.Exempt {
+// Refund returns tokens to the client. A negative number charges that many more, even if that exceeds the limit.
+func (r *RateLimiter) Refund(client Source, tokens float64, now time.Time) {
+	if r == nil || client.Exempt {
 		return
 	}
-	r.address.Refund(from.Address.Addr(), n, now)
-	if from.Site.IsValid() {
-		r.site.Refund(from.Site.Addr(), n, now)
+	r.address.Refund(client.Address.Addr(), tokens, now)
+	if client.Site.IsValid() {
+		r.site.Refund(client.Site.Addr(), tokens, now)
 	}
 }
 
 // ClientsAtLimit returns the addresses and IPv6 sites that are at their limit, sorted.
-func (r *RateLimiter) ClientsAtLimit(now time.Time) (all []netip.Prefix) {
+func (r *RateLimiter) ClientsAtLimit(now time.Time) (clients []netip.Prefix) {
 	if r == nil {
 		return nil
 	}
 	for _, addr := range r.address.exhausted(now) {
-		all = append(all, SourceOf(addr).Address)
+		clients = append(clients, SourceOf(addr).Address)
 	}
 	for _, addr := range r.site.exhausted(now) {
-		all = append(all, SourceOf(addr).Site)
+		clients = append(clients, SourceOf(addr).Site)
 	}
-	slices.SortFunc(all, netip.Prefix.Compare)
-	return all
+	slices.SortFunc(clients, netip.Prefix.Compare)
+	return clients
 }
 
 // TokenBuckets is a set of token buckets, one per key, such as an address or a DID. Each bucket gains rate tokens per second, up to
@@ -87,54 +90,54 @@ type bucket struct {
 }
 
 // NewTokenBuckets returns a set of buckets that start full.
-func NewTokenBuckets[K comparable](rate, burst float64) *TokenBuckets[K] {
-	b := &TokenBuckets[K]{rate: rate, burst: burst, seed: maphash.MakeSeed()}
+func NewTokenBuckets[K comparable](perSecond, burst float64) *TokenBuckets[K] {
+	b := &TokenBuckets[K]{rate: perSecond, burst: burst, seed: maphash.MakeSeed()}
 	for i := range b.shards {
 		b.shards[i].entries = make(map[K]bucket)
 	}
 	return b
 }
 
-// Take consumes n tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
-func (b *TokenBuckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
-	s := b.shard(a)
+// Take consumes tokens from a bucket and returns 0. If there are too few, it consumes nothing and returns how long to wait.
+func (b *TokenBuckets[K]) Take(key K, tokens float64, now time.Time) (wait time.Duration) {
+	s := b.shard(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e := b.fill(s, a, now)
-	if e.tokens >= n {
-		e.tokens -= n
+	e := b.fill(s, key, now)
+	if e.tokens >= tokens {
+		e.tokens -= tokens
 	} else {
-		wait = max(time.Duration((n-e.tokens)/b.rate*float64(time.Second)), 1) // 0 would mean success
+		wait = max(time.Duration((tokens-e.tokens)/b.rate*float64(time.Second)), 1) // 0 would mean success
 	}
-	s.entries[a] = e
+	s.entries[key] = e
 	return wait
 }
 
 // AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. The result "dropped" is the number of
 // lines suppressed for this key since the last allowed line.
-func (b *TokenBuckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
-	s := b.shard(a)
+func (b *TokenBuckets[K]) AllowLogLine(key K, now time.Time) (dropped int, ok bool) {
+	s := b.shard(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	e := b.fill(s, a, now)
+	e := b.fill(s, key, now)
 	if e.tokens < 1 {
 		e.dropped++
-		s.entries[a] = e
+		s.entries[key] = e
 		return 0, false
 	}
-	s.entries[a] = bucket{tokens: e.tokens - 1, at: e.at}
+	s.entries[key] = bucket{tokens: e.tokens - 1, at: e.at}
 	return e.dropped, true
 }
 
-// Refund returns n tokens to a bucket. A negative n charges -n tokens, up to a debt of burst.
-func (b *TokenBuckets[K]) Refund(a K, n float64, now time.Time) {
-	s := b.shard(a)
+// Refund returns tokens to a bucket. A negative number charges that many, up to a debt of burst.
+func (b *TokenBuckets[K]) Refund(key K, tokens float64, now time.Time) {
+	s := b.shard(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	e := b.fill(s, a, now)
-	e.tokens = max(min(e.tokens+n, b.burst), -b.burst)
-	s.entries[a] = e
+	e := b.fill(s, key, now)
+	e.tokens = max(min(e.tokens+tokens, b.burst), -b.burst)
+	s.entries[key] = e
 }
 
 // exhausted returns the keys whose bucket holds less than a tenth of the burst, or less than one token. Buckets refill

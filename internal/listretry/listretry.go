@@ -28,12 +28,12 @@ type Tracker struct {
 type outage struct{ first, latest time.Time }
 
 // New returns a Tracker that retries each outage for the given duration.
-func New(retry time.Duration) *Tracker {
-	return &Tracker{retry: retry, servers: map[string]outage{}, items: map[string]outage{}}
+func New(retryFor time.Duration) *Tracker {
+	return &Tracker{retry: retryFor, servers: map[string]outage{}, items: map[string]outage{}}
 }
 
-// Failed records a failure, and reports whether the caller should retry. wait is the delay that the server has requested.
-func (w *Tracker) Failed(server, item string, wait time.Duration) (again bool) {
+// Failed records a failure, and reports whether the caller should retry. retryAfter is the delay that the server has requested.
+func (w *Tracker) Failed(server, item string, retryAfter time.Duration) (shouldRetry bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -41,12 +41,12 @@ func (w *Tracker) Failed(server, item string, wait time.Duration) (again bool) {
 		maps.DeleteFunc(w.items, func(_ string, o outage) bool { return w.hasExpired(o) })
 	}
 	w.servers[server] = w.prolonged(w.servers[server])
-	if !w.allows(w.servers[server], wait) {
+	if !w.allows(w.servers[server], retryAfter) {
 		return false
 	}
 
 	w.items[item] = w.prolonged(w.items[item])
-	return w.allows(w.items[item], wait)
+	return w.allows(w.items[item], retryAfter)
 }
 
 // RecordSuccess ends the outages of a server and of an item. Either may be empty.

@@ -111,10 +111,10 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// ApplyDefault sets *v to def if it is 0, and to 0 if it is negative. In the result, 0 means no limit, or no cache.
-func ApplyDefault[T int | int64 | time.Duration](v *T, def T) {
-	if *v == 0 {
-		*v = def
+// ApplyDefault sets *setting to defaultValue if it is 0, and to 0 if it is negative. In the result, 0 means no limit, or no cache.
+func ApplyDefault[T int | int64 | time.Duration](setting *T, defaultValue T) {
+	if *setting == 0 {
+		*setting = defaultValue
 	}
-	*v = max(*v, 0)
+	*setting = max(*setting, 0)
 }

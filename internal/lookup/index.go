@@ -65,13 +65,13 @@ func (p HomePage) ExampleID() string {
 	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
 }
 
-// RegisterHomePage registers the home page at "/". The "words" argument holds the explorer's template functions, so that all pages
-// format countries, numbers and times alike. The "describe" callback returns the content that differs between nodes and
+// RegisterHomePage registers the home page at "/". The templateFuncs argument holds the explorer's template functions, so that all
+// pages format countries, numbers and times alike. The pageContent callback returns the content that differs between nodes and
 // resolvers.
-func (s *Server) RegisterHomePage(words template.FuncMap, describe func(context.Context) HomePage) {
-	indexTemplate := parseIndex(words)
+func (s *Server) RegisterHomePage(templateFuncs template.FuncMap, pageContent func(context.Context) HomePage) {
+	indexTemplate := parseIndex(templateFuncs)
 	s.AddRoute([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {
-		content := describe(c.Request().Context())
+		content := pageContent(c.Request().Context())
 		content.Health = s.report(s.config.Checks())
 		content.Contact = s.config.Contact
 

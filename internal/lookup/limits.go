@@ -59,10 +59,10 @@ func (l *Limits) request(from limit.Source, n float64) error {
 	return nil
 }
 
-// ChargeExtraRequests counts n extra requests against the client's rate limit, for the work that an accepted request caused. It
+// ChargeExtraRequests charges extra requests against the client's rate limit, for the work that an accepted request caused. It
 // uses a negative Refund, which unlike Take always succeeds.
-func (l *Limits) ChargeExtraRequests(from limit.Source, n int) {
-	l.Requests.Refund(from, -float64(n), time.Now())
+func (l *Limits) ChargeExtraRequests(client limit.Source, count int) {
+	l.Requests.Refund(client, -float64(count), time.Now())
 }
 
 // ChargeCreationQuota counts one new record against the client's limit. The caller calls refund if no record was created after all.

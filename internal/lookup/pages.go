@@ -86,10 +86,10 @@ func (p *Page) NextRenderStepSize() int {
 	return min(p.Left, EntriesPerRenderStep)
 }
 
-// FinishRenderStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done
+// FinishRenderStep completes a step that rendered this many entries. It fails if the memory budget is exhausted, or if ctx is done
 // because the client has disconnected.
-func (p *Page) FinishRenderStep(ctx context.Context, n int) error {
-	p.Left -= n
+func (p *Page) FinishRenderStep(ctx context.Context, entries int) error {
+	p.Left -= entries
 	p.pauseAfterStep()
 	if err := ctx.Err(); err != nil {
 		return err

@@ -77,22 +77,23 @@ func ParseOptionalUint(q url.Values, name string) (uint64, error) {
 	return ParseUint(q, name)
 }
 
-// ParseBool parses a query parameter as "true" or "false". It returns def if the parameter is absent.
-func ParseBool(q url.Values, name string, def bool) (bool, error) {
+// ParseBool parses a query parameter as "true" or "false". It returns defaultValue if the parameter is absent.
+func ParseBool(q url.Values, name string, defaultValue bool) (bool, error) {
 	switch text := q.Get(name); {
 	case !q.Has(name):
-		return def, nil
+		return defaultValue, nil
 	case text == "true" || text == "false":
 		return text == "true", nil
 	default:
-		return def, InvalidRequestf("%s %.20q: expected true or false", name, text)
+		return defaultValue, InvalidRequestf("%s %.20q: expected true or false", name, text)
 	}
 }
 
-// ParseLimit returns the query parameter "limit", which must be between 1 and maximum. It returns def if the query has none.
-func ParseLimit(q url.Values, def, maximum int) (int, error) {
+// ParseLimit returns the query parameter "limit", which must be between 1 and maximum. It returns defaultLimit if the query has
+// none.
+func ParseLimit(q url.Values, defaultLimit, maximum int) (int, error) {
 	if !q.Has(wire.ParamLimit) {
-		return def, nil
+		return defaultLimit, nil
 	}
 	n, err := ParseUint(q, wire.ParamLimit)
 	if err != nil || n < 1 || n > uint64(maximum) {
@@ -103,20 +104,20 @@ func ParseLimit(q url.Values, def, maximum int) (int, error) {
 
 // ParseBundleQuery parses the query parameters that select a proof bundle's content. The "hint" parameter is validated, but not
 // returned.
-func ParseBundleQuery(q url.Values) (want proof.Query, err error) {
+func ParseBundleQuery(q url.Values) (query proof.Query, err error) {
 	if _, err := parseHint(q); err != nil {
-		return want, err
+		return query, err
 	}
-	if want.From, err = ParseOptionalUint(q, wire.ParamFrom); err != nil {
-		return want, err
+	if query.From, err = ParseOptionalUint(q, wire.ParamFrom); err != nil {
+		return query, err
 	}
-	if want.PolicyFrom, err = ParseOptionalUint(q, wire.ParamPolicyFrom); err != nil {
-		return want, err
+	if query.PolicyFrom, err = ParseOptionalUint(q, wire.ParamPolicyFrom); err != nil {
+		return query, err
 	}
 	if q.Has(wire.ParamVersion) {
-		want.Version, err = registry.ParseOpID(q.Get(wire.ParamVersion))
+		query.Version, err = registry.ParseOpID(q.Get(wire.ParamVersion))
 	}
-	return want, err
+	return query, err
 }
 
 // parseHint returns the "hint" query parameter, or "" if it is absent. The error's kind is Invalid.

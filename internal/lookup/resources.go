@@ -50,13 +50,13 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 func (s *Resources) Config() Config { return s.config }
 
 // RejectionCounter returns the metric that counts the requests rejected by the named limit.
-func (s *Resources) RejectionCounter(limit string) prometheus.Counter {
-	return s.metrics.limited.WithLabelValues(limit)
+func (s *Resources) RejectionCounter(limitName string) prometheus.Counter {
+	return s.metrics.limited.WithLabelValues(limitName)
 }
 
 // RegisterBudgetGauge registers a gauge for how much of the named budget is in use.
-func (s *Resources) RegisterBudgetGauge(budget string, value func() float64) {
-	s.metrics.inUse(budget, value)
+func (s *Resources) RegisterBudgetGauge(budgetName string, amountUsed func() float64) {
+	s.metrics.inUse(budgetName, amountUsed)
 }
 
 // NewHeavyWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.

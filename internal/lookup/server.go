@@ -48,7 +48,7 @@ type Options struct {
 }
 
 // NewServer returns a server with the routes that nodes and resolvers share. It opens no files and no ports.
-func NewServer(resources *Resources, from RecordSource, options Options) (*Server, error) {
+func NewServer(resources *Resources, recordSource RecordSource, options Options) (*Server, error) {
 	cache, err := newCache(resources.config.CacheBytes, options.CacheIdleTime)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func NewServer(resources *Resources, from RecordSource, options Options) (*Serve
 
 	s := &Server{
 		Resources: resources, Echo: echo.New(), options: options, unreadyLines: limit.NewRateLimiter(1.0/60, 1),
-		resolves: &resolveHandlers{Resources: resources, records: from, cache: cache},
+		resolves: &resolveHandlers{Resources: resources, records: recordSource, cache: cache},
 	}
 	s.Echo.Logger = resources.Log
 	s.Echo.HTTPErrorHandler = s.fail

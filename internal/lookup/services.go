@@ -64,7 +64,7 @@ var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnrea
 
 // MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if it is complete. If there are
 // several reasons, "a proof could not be fetched" outranks "the provider is in another country".
-func MissingServiceReason(v *view.Record) (why registry.Withheld) {
+func MissingServiceReason(v *view.Record) (reason registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""
 	}
@@ -72,12 +72,12 @@ func MissingServiceReason(v *view.Record) (why registry.Withheld) {
 	for i := range v.Strands {
 		switch withheld := v.Strands[i].Withheld; {
 		case withheld == registry.ProviderForeign:
-			why = withheld
+			reason = withheld
 		case withheld != "" && unprovedServices[withheld] != "":
 			return withheld
 		}
 	}
-	return why
+	return reason
 }
 
 // missingPart returns the error for a service or a fragment that the document lacks. It is "not found" only if this server

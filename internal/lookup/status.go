@@ -25,10 +25,10 @@ var openAPI []byte
 // live serves GET /livez. Any response shows that the process is serving requests.
 func (s *Resources) live(c *echo.Context) error { return WriteText(c, "ok\n") }
 
-// NewNotReadyError wraps the error "why" in an error of kind Unavailable, with the same RetryAfter.
-func NewNotReadyError(why error) error {
-	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.FromFormatArgs(why)}
-	if refusal, ok := errors.AsType[*registry.Error](why); ok {
+// NewNotReadyError wraps err in an error of kind Unavailable, with the same RetryAfter.
+func NewNotReadyError(err error) error {
+	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + err.Error(), Cause: cause.FromFormatArgs(err)}
+	if refusal, ok := errors.AsType[*registry.Error](err); ok {
 		unready.RetryAfter = refusal.RetryAfter
 	}
 	return unready

@@ -48,7 +48,7 @@ func (s *Throttle) watch() {
 
 // PauseIfOverloaded pauses after a step of work, given the step's start time. If the CPU is not overloaded, it only calls
 // runtime.Gosched.
-func (s *Throttle) PauseIfOverloaded(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
+func (s *Throttle) PauseIfOverloaded(stepStart time.Time) { s.pause(s.pauseFor(time.Since(stepStart))) }
 
 // pause sleeps for delay, or until the server is closed.
 func (s *Throttle) pause(delay time.Duration) {

@@ -14,17 +14,17 @@ type CollectorFunc func(Scrape)
 // Describe sends no descriptors, because collecting them would call f while the server is still starting.
 func (f CollectorFunc) Describe(chan<- *prometheus.Desc) {}
 
-func (f CollectorFunc) Collect(to chan<- prometheus.Metric) { f(Scrape{to}) }
+func (f CollectorFunc) Collect(metrics chan<- prometheus.Metric) { f(Scrape{metrics}) }
 
 // Scrape collects the samples of one scrape. Labels are passed as alternating names and values.
 type Scrape struct{ to chan<- prometheus.Metric }
 
-func (s Scrape) Gauge(name, help string, value float64, labels ...string) {
-	s.to <- prometheus.MustNewConstMetric(describe(name, help, labels), prometheus.GaugeValue, value)
+func (s Scrape) Gauge(name, help string, value float64, labelPairs ...string) {
+	s.to <- prometheus.MustNewConstMetric(describe(name, help, labelPairs), prometheus.GaugeValue, value)
 }
 
-func (s Scrape) Counter(name, help string, value uint64, labels ...string) {
-	s.to <- prometheus.MustNewConstMetric(describe(name, help, labels), prometheus.CounterValue, float64(value))
+func (s Scrape) Counter(name, help string, value uint64, labelPairs ...string) {
+	s.to <- prometheus.MustNewConstMetric(describe(name, help, labelPairs), prometheus.CounterValue, float64(value))
 }
 
 // Histogram adds a histogram. buckets maps each upper bound to its cumulative count.

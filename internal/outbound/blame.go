@@ -63,11 +63,11 @@ func CheckProxyResponse(ctx context.Context, _ *url.URL, request *http.Request, 
 	return ProxyError{cause.ProxyRefuses.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
 }
 
-// SetTimeoutCause records what a dial is waiting for, until done is called. If a request that uses a failover transport (see
-// WrapWithFailover) times out in the meantime, the request's error wraps onTimeout.
-func SetTimeoutCause(ctx context.Context, onTimeout error) (done func()) {
+// SetTimeoutCause records what a dial is waiting for, until restore is called. If a request that uses a failover transport (see
+// WrapWithFailover) times out in the meantime, the request's error wraps timeoutErr.
+func SetTimeoutCause(ctx context.Context, timeoutErr error) (restore func()) {
 	t := tripOf(ctx)
-	outer := t.awaiting.Swap(&onTimeout)
+	outer := t.awaiting.Swap(&timeoutErr)
 	return func() { t.awaiting.Store(outer) }
 }
 

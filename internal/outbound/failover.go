@@ -118,15 +118,15 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // IsSuccessfulAPIResponse reports whether a response looks like a successful API response. An HTML page does not, because it must
 // have come from some other server.
-func IsSuccessfulAPIResponse(answer *http.Response) bool {
-	isPage := strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html")
-	return answer.StatusCode < http.StatusMultipleChoices && !isPage
+func IsSuccessfulAPIResponse(response *http.Response) bool {
+	isPage := strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")
+	return response.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
 // ResetPoolAfterWrongServer records that a response came from an unintended server, such as one at a host name's former address.
 // With a failover transport, later requests resolve the name again, and prefer its other addresses.
-func ResetPoolAfterWrongServer(answer *http.Response) {
-	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
+func ResetPoolAfterWrongServer(response *http.Response) {
+	if r := response.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()
 	}
 }

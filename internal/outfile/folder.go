@@ -25,7 +25,7 @@ type Folder struct {
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. If a power
 // failure loses a new file, the user can repeat the download, which detects the files that differ.
-func (f *Folder) Save(name string, content io.Reader, existing IfExists) error {
+func (f *Folder) Save(name string, content io.Reader, ifExists IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -35,16 +35,16 @@ func (f *Folder) Save(name string, content io.Reader, existing IfExists) error {
 	d := DraftFromFile(file, name)
 	_, unread := io.Copy(d, content)
 	var unsynced error
-	if existing == Replace {
+	if ifExists == Replace {
 		d.inheritAccess(filepath.Join(f.Name(), name))
 		unsynced = file.Sync()
 	}
 
-	if _, err := d.finish(AlreadyVerified(unread, existing), unsynced); err != nil {
+	if _, err := d.finish(AlreadyVerified(unread, ifExists), unsynced); err != nil {
 		d.Discard()
 		return err
 	}
-	if err := hostfs.RetryWhileInUse(func() error { return f.takeName(temporary, name, existing) }); err != nil {
+	if err := hostfs.RetryWhileInUse(func() error { return f.takeName(temporary, name, ifExists) }); err != nil {
 		d.Discard()
 		return NameError{err}
 	}

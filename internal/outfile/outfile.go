@@ -40,9 +40,9 @@ type CheckResult struct {
 // Check validates the finished draft at path. If it returns an error, Commit changes no file.
 type Check func(path string) (CheckResult, error)
 
-// AlreadyVerified returns a Check for content that was verified while it was written. err is the result of that verification.
-func AlreadyVerified(err error, existing IfExists) Check {
-	return func(string) (CheckResult, error) { return CheckResult{Existing: existing}, err }
+// AlreadyVerified returns a Check for content that was verified while it was written. verifyErr is the result of that verification.
+func AlreadyVerified(verifyErr error, ifExists IfExists) Check {
+	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
 // Draft is a temporary file that Commit renames to its target. It is not safe for concurrent use.
@@ -83,7 +83,7 @@ func (d *Draft) Discard() {
 
 // Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth or SetAside, it returns the timestamped
 // name that the new or the old file got.
-func (d *Draft) Commit(check Check) (dated string, _ error) {
+func (d *Draft) Commit(check Check) (timestampedName string, _ error) {
 	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()
 	verdict, err := d.finish(check, unsynced)
@@ -97,11 +97,11 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 	case KeepBoth:
 		return renameToDated(d.file.Name(), d.target, verdict.Time)
 	case SetAside:
-		if dated, err = renameToDated(d.target, d.target, verdict.Time); err != nil {
+		if timestampedName, err = renameToDated(d.target, d.target, verdict.Time); err != nil {
 			return "", err
 		}
 	}
-	return dated, durable.Rename(d.file.Name(), d.target)
+	return timestampedName, durable.Rename(d.file.Name(), d.target)
 }
 
 // finish closes the draft, and runs check unless a write, the sync or the close failed. The argument "unsynced" is the error from
@@ -113,16 +113,16 @@ func (d *Draft) finish(check Check, unsynced error) (CheckResult, error) {
 	return check(d.file.Name())
 }
 
-// Save writes content to target. The content reader must verify its own data, and return an error instead of io.EOF if the data
+// Save writes content to path. The content reader must verify its own data, and return an error instead of io.EOF if the data
 // is incomplete.
-func Save(target string, content io.Reader, existing IfExists) error {
-	d, err := NewDraft(target)
+func Save(path string, content io.Reader, ifExists IfExists) error {
+	d, err := NewDraft(path)
 	if err != nil {
 		return err
 	}
 	defer d.Discard()
 	_, err = io.Copy(d, content)
-	_, err = d.Commit(AlreadyVerified(err, existing))
+	_, err = d.Commit(AlreadyVerified(err, ifExists))
 	return err
 }
 

@@ -44,9 +44,9 @@ func (d *Disk) owns(name string) bool {
 // retryInterval is the interval between retries on a full disk, and the delay before any other error is returned.
 const retryInterval = 200 * time.Millisecond
 
-// New returns the Disk of the store in dir. It calls report, which must not block, whenever the disk begins to fail.
-func New(fs vfs.FS, dir string, readOnly bool, report func(error)) *Disk {
-	return &Disk{fs: fs, dir: dir, readOnly: readOnly, report: report, failing: make(chan struct{}), closed: make(chan struct{})}
+// New returns the Disk of the store in dir. It calls onFailure, which must not block, whenever the disk begins to fail.
+func New(fs vfs.FS, dir string, readOnly bool, onFailure func(error)) *Disk {
+	return &Disk{fs: fs, dir: dir, readOnly: readOnly, report: onFailure, failing: make(chan struct{}), closed: make(chan struct{})}
 }
 
 // Configure sets the file system and the event listener of the store's options.

@@ -63,12 +63,12 @@ func stampOf(path string) (stamp, error) {
 // LoadKeyPair reads a certificate and its key from PEM files. It rejects a world-accessible key file. Its error names the file, and
 // begins with "cert" or "key" so that the caller can prepend a setting's prefix. The error wraps ErrKeyMismatch if the key does
 // not match the certificate.
-func LoadKeyPair(cert, key string) (tls.Certificate, error) {
-	certPEM, err := Read(cert)
+func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	certPEM, err := Read(certFile)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("cert: %w", err)
 	}
-	keyPEM, err := readKey(key)
+	keyPEM, err := readKey(keyFile)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("key: %w", err)
 	}
@@ -77,11 +77,11 @@ func LoadKeyPair(cert, key string) (tls.Certificate, error) {
 	switch {
 	case err != nil && bytes.Contains(keyPEM, []byte("ENCRYPTED")):
 		return tls.Certificate{}, fmt.Errorf("key: %s has a passphrase: use a key without one, "+
-			"because the server must reload the key without a prompt", key)
+			"because the server must reload the key without a prompt", keyFile)
 	case err != nil && bytes.Contains(certPEM, []byte("-----END CERTIFICATE-----")) && bytes.Contains(keyPEM, []byte("PRIVATE KEY-----")):
-		return tls.Certificate{}, fmt.Errorf("cert %s and key %s: %w: %w", cert, key, ErrKeyMismatch, err)
+		return tls.Certificate{}, fmt.Errorf("cert %s and key %s: %w: %w", certFile, keyFile, ErrKeyMismatch, err)
 	case err != nil:
-		return tls.Certificate{}, fmt.Errorf("cert %s with key %s: %w", cert, key, err)
+		return tls.Certificate{}, fmt.Errorf("cert %s with key %s: %w", certFile, keyFile, err)
 	}
 	return pair, nil
 }

@@ -30,7 +30,7 @@ func CheckValidity(cert *x509.Certificate, now time.Time) (warning string, valid
 }
 
 // HasExpired reports whether a certificate's expiry time, given in RFC 3339, has passed. It returns false for "" (unknown).
-func HasExpired(end string) bool {
-	notAfter, err := time.Parse(time.RFC3339, end)
+func HasExpired(expiryRFC3339 string) bool {
+	notAfter, err := time.Parse(time.RFC3339, expiryRFC3339)
 	return err == nil && time.Now().After(notAfter)
 }

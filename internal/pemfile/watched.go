@@ -51,8 +51,8 @@ func Watch[T any](path string, load func() (T, error)) (*WatchedFile[T], error) 
 // Value returns the last good value.
 func (w *WatchedFile[T]) Value() T { return w.refresh().value }
 
-// Warnings returns a warning if the file currently cannot be reloaded. The parameter names the file's setting. w may be nil.
-func (w *WatchedFile[T]) Warnings(setting string) []string {
+// Warnings returns a warning if the file currently cannot be reloaded. settingName is the file's setting. w may be nil.
+func (w *WatchedFile[T]) Warnings(settingName string) []string {
 	if w == nil {
 		return nil
 	}
@@ -63,7 +63,8 @@ func (w *WatchedFile[T]) Warnings(setting string) []string {
 
 	// The warning may be public, so it omits the path and the content.
 	why := cmp.Or(errtext.Cause(err), "its content is invalid, as dcann config check explains")
-	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s", setting, why)}
+	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s",
+		settingName, why)}
 }
 
 func (w *WatchedFile[T]) refresh() *loaded[T] {

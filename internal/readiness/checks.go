@@ -52,13 +52,13 @@ func (l Level) NewCheckFromMessages(name string, texts ...string) Check {
 	return c
 }
 
-// NewConditionalCheck returns a check of this level. If the argument "wrong" is true, the check has one problem, with the given
-// text. Otherwise the check passes.
-func (l Level) NewConditionalCheck(name string, wrong bool, text string) Check {
-	if !wrong {
+// NewConditionalCheck returns a check of this level. If failed is true, the check has one problem, with the given
+// message. Otherwise the check passes.
+func (l Level) NewConditionalCheck(name string, failed bool, message string) Check {
+	if !failed {
 		return l.Check(name)
 	}
-	return l.NewCheckFromMessages(name, text)
+	return l.NewCheckFromMessages(name, message)
 }
 
 // WithoutWarningMetric returns c with OwnAlert set.
@@ -82,14 +82,14 @@ func (l List) Err() error {
 }
 
 // JoinProblems combines problems into one error with a single-line message. It returns nil if there are none.
-func JoinProblems(problems []error) (all error) {
+func JoinProblems(problems []error) (joined error) {
 	for i, err := range problems {
 		if i > 0 {
-			err = fmt.Errorf("%w; and %w", all, err)
+			err = fmt.Errorf("%w; and %w", joined, err)
 		}
-		all = err
+		joined = err
 	}
-	return all
+	return joined
 }
 
 // DetailedMessages returns the messages of all problems at the given level, including their private details.
@@ -114,8 +114,8 @@ func (l List) Warnings() (texts []string) {
 	return texts
 }
 
-// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge. The first parameter is that gauge's name.
-func Metrics(ready string, checks func() List) metric.CollectorFunc {
+// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge.
+func Metrics(readyGaugeName string, checks func() List) metric.CollectorFunc {
 	return func(s metric.Scrape) {
 		list := checks()
 		warns := false
@@ -128,6 +128,6 @@ func Metrics(ready string, checks func() List) metric.CollectorFunc {
 			}
 		}
 		s.Gauge("dcann_warning", "1 if /readyz has a warning that has no alert of its own.", metric.BoolToFloat(warns))
-		s.Gauge(ready, "1 if /readyz says that this server may be sent requests.", metric.BoolToFloat(list.Err() == nil))
+		s.Gauge(readyGaugeName, "1 if /readyz says that this server may be sent requests.", metric.BoolToFloat(list.Err() == nil))
 	}
 }

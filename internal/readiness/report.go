@@ -61,9 +61,9 @@ func (l List) Findings() (all []Finding) {
 }
 
 // FirstFindingText returns the text of the named check's first finding, or "".
-func FirstFindingText(findings []Finding, check string) string {
+func FirstFindingText(findings []Finding, checkName string) string {
 	for _, f := range findings {
-		if f.Check == check {
+		if f.Check == checkName {
 			return f.Text
 		}
 	}
@@ -85,8 +85,8 @@ func (l List) Report(server ServerInfo) Report {
 func WantsJSON(r *http.Request) bool { return r.URL.Query().Get("format") == "json" }
 
 // Write responds to a /readyz request with status 200 or 503, in JSON or plain text as requested.
-func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience) {
-	if to == StatusOnly {
+func (r Report) Write(w http.ResponseWriter, request *http.Request, audience Audience) {
+	if audience == StatusOnly {
 		r = Report{Ready: r.Ready}
 	}
 	status := http.StatusOK
@@ -105,7 +105,7 @@ func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience)
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
-	fmt.Fprintln(w, r.text(to))
+	fmt.Fprintln(w, r.text(audience))
 }
 
 // text returns the plain-text response. Monitors match on its wording.

@@ -38,25 +38,24 @@ func (c *Client) RegionFromError(err error) string {
 }
 
 // ExplainError adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region or the
-// endpoint. A HEAD response has no error body, so the caller may send a second request, and pass its error in the "detailed"
-// parameter.
-func (c *Client) ExplainError(err, detailed error) error {
-	switch minio.ToErrorResponse(detailed).Code {
+// endpoint. A HEAD response has no error body, so the caller may send a second request, and pass its error as detailedErr.
+func (c *Client) ExplainError(err, detailedErr error) error {
+	switch minio.ToErrorResponse(detailedErr).Code {
 	case "RequestTimeTooSkewed":
-		return fmt.Errorf("this machine's clock differs from that of the bucket's server: %w", detailed)
+		return fmt.Errorf("this machine's clock differs from that of the bucket's server: %w", detailedErr)
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken":
-		return fmt.Errorf("%s's keys are wrong or have expired: %w", c.options.Owner, detailed)
+		return fmt.Errorf("%s's keys are wrong or have expired: %w", c.options.Owner, detailedErr)
 	}
 
 	setting := c.options.Setting
-	if region := cmp.Or(c.RegionFromError(err), c.RegionFromError(detailed)); region != "" {
+	if region := cmp.Or(c.RegionFromError(err), c.RegionFromError(detailedErr)); region != "" {
 		return SettingError(fmt.Sprintf("the bucket is in the region %.40q: set %s-region to that", region, setting))
 	}
 	if minio.ToErrorResponse(err).StatusCode == http.StatusMovedPermanently {
 		return SettingError("the bucket is at another endpoint: set " + setting + "-endpoint to that of its region")
 	}
 	if c.usesRole { // if the role has failed, the detailed error already says so
-		return detailed
+		return detailedErr
 	}
-	return cmp.Or(c.checkCredentials(), detailed)
+	return cmp.Or(c.checkCredentials(), detailedErr)
 }

@@ -199,9 +199,9 @@ func (h *HTTP) Checks() readiness.List {
 }
 
 // Probes returns a handler for the server's probes, which passes other requests to next. metrics may be nil.
-func (h *HTTP) Probes(to readiness.Audience, metrics, next http.Handler) readiness.Probes {
+func (h *HTTP) Probes(audience readiness.Audience, metrics, next http.Handler) readiness.Probes {
 	server := readiness.ServerInfo{Role: h.Name, Version: h.Version}
-	return readiness.Probes{Checks: h.Checks, Audience: to, Server: server, Metrics: metrics, Next: next}
+	return readiness.Probes{Checks: h.Checks, Audience: audience, Server: server, Metrics: metrics, Next: next}
 }
 
 // public returns the handler of the public address.

@@ -49,12 +49,12 @@ type queuedHandler struct {
 	*LogQueue
 }
 
-// Logger returns a logger that writes to the queue. format creates the slog.Handler for a given writer.
-func (q *LogQueue) Logger(format func(io.Writer) slog.Handler) *slog.Logger {
+// Logger returns a logger that writes to the queue. newHandler creates the slog.Handler for a given writer.
+func (q *LogQueue) Logger(newHandler func(io.Writer) slog.Handler) *slog.Logger {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.direct = format(q.out)
-	return slog.New(queuedHandler{format(q), q})
+	q.direct = newHandler(q.out)
+	return slog.New(queuedHandler{newHandler(q), q})
 }
 
 // Write queues one line, or several that belong together. It never blocks and never returns an error.

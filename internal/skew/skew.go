@@ -26,19 +26,19 @@ type ServerClock struct {
 	ahead atomic.Pointer[time.Duration] // server time minus time.Now; nil before the first response
 }
 
-// Observe updates the estimate from the headers of a response that has just arrived. The first parameter is the time at which the
+// Observe updates the estimate from the headers of a response that has just arrived. sentAt is the time at which the
 // request was sent. Responses that may come from a cache are ignored.
-func (c *ServerClock) Observe(sent time.Time, header http.Header) {
-	date, err := http.ParseTime(header.Get("Date"))
-	if err != nil || header.Get("Age") != "" || strings.Contains(header.Get("Cache-Control"), "max-age") {
+func (c *ServerClock) Observe(sentAt time.Time, responseHeader http.Header) {
+	date, err := http.ParseTime(responseHeader.Get("Date"))
+	if err != nil || responseHeader.Get("Age") != "" || strings.Contains(responseHeader.Get("Cache-Control"), "max-age") {
 		return
 	}
 
 	// The server read its clock at some time during the request, and rounded down to a second. Assume the smallest offset
 	// that fits, so that a slow response does not look like a wrong clock.
 	ahead := max(time.Until(date), 0)
-	if latest := date.Add(time.Second); latest.Before(sent) {
-		ahead = latest.Sub(sent)
+	if latest := date.Add(time.Second); latest.Before(sentAt) {
+		ahead = latest.Sub(sentAt)
 	}
 	c.ahead.Store(&ahead)
 }
@@ -83,9 +83,9 @@ func (r ClockComparison) CorrectedTime() time.Time {
 	return r.Server
 }
 
-// AnnotateError appends the clock offset to err if the clocks disagree. The server parameter names the other side, such as
+// AnnotateError appends the clock offset to err if the clocks disagree. serverName names the other side, such as
 // "registry". err may be nil.
-func (r ClockComparison) AnnotateError(err error, server string) error {
+func (r ClockComparison) AnnotateError(err error, serverName string) error {
 	if err == nil || !r.ClocksDiffer() {
 		return err
 	}
@@ -95,7 +95,7 @@ func (r ClockComparison) AnnotateError(err error, server string) error {
 		direction = "behind"
 	}
 	return fmt.Errorf("%w. This machine's clock is %s %s the %s's: set it to the correct time. "+
-		"If it is correct, tell the %[4]s's operator", err, inWords(r.Local.Sub(r.Server).Abs()), direction, server)
+		"If it is correct, tell the %[4]s's operator", err, inWords(r.Local.Sub(r.Server).Abs()), direction, serverName)
 }
 
 // inWords formats d in days, hours, minutes or seconds. It uses the largest unit that gives a number of about two or more.

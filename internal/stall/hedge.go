@@ -13,28 +13,28 @@ import (
 const HedgeDelay = 2 * time.Second
 
 // Attempt sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
-// return soon after ctx is done. Each call to alive() restarts the node's HedgeDelay, and is safe from any goroutine.
-type Attempt func(ctx context.Context, node int, alive func()) (settled bool)
+// return soon after ctx is done. Each call to onProgress restarts the node's HedgeDelay, and is safe from any goroutine.
+type Attempt func(ctx context.Context, node int, onProgress func()) (isFinal bool)
 
-// Hedge tries the nodes 0 to n-1 in turn, starting at the index "first". It returns the node that gave a final response, or -1.
+// Hedge tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final response, or -1.
 // After a failure it tries the next node at once. If a node stalls for HedgeDelay, Hedge tries the next node in parallel, and the
 // stalled node can still win. While waiting for a stalled node, Hedge retries the failed nodes once per HedgeDelay, because they
 // may be electing the stalled node's successor.
 //
 // Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when Hedge
 // returns. Unless a node stalls, the attempts run on the caller's goroutine.
-func Hedge(ctx context.Context, n, first int, try Attempt) int {
-	return HedgeIfAllowed(ctx, n, first, try, func(int) bool { return true })
+func Hedge(ctx context.Context, nodeCount, firstNode int, try Attempt) int {
+	return HedgeIfAllowed(ctx, nodeCount, firstNode, try, func(int) bool { return true })
 }
 
-// HedgeIfAllowed is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIfAllowed calls allowed(node)
+// HedgeIfAllowed is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIfAllowed calls mayHedge(node)
 // repeatedly. It tries the next node only when that call returns true, or the stalled attempt fails.
-func HedgeIfAllowed(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
-	order := make([]int, n)
+func HedgeIfAllowed(ctx context.Context, nodeCount, firstNode int, try Attempt, mayHedge func(stalledNode int) bool) int {
+	order := make([]int, nodeCount)
 	for i := range order {
-		order[i] = (first + i) % n
+		order[i] = (firstNode + i) % nodeCount
 	}
-	return hedge{try, allowed}.inTurn(ctx, order, nil)
+	return hedge{try, mayHedge}.inTurn(ctx, order, nil)
 }
 
 type hedge struct {

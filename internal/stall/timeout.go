@@ -27,33 +27,33 @@ func (a *Activity) IdleFor() time.Duration {
 	return time.Since(a.last)
 }
 
-// WithIdleTimeout returns a context that is cancelled once all parties have been idle for the limit. Idle time before this call
-// does not count. The cancellation's cause wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
-func WithIdleTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
+// WithIdleTimeout returns a context that is cancelled once all activities have been idle for the timeout. Idle time before this
+// call does not count. The cancellation's cause wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
+func WithIdleTimeout(ctx context.Context, timeout time.Duration, activities ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
 	var mu sync.Mutex // guards the clock variable, and serializes its Reset and Stop
 	var clock *time.Timer
 	check := func() {
-		silent := limit
-		for _, party := range parties {
+		silent := timeout
+		for _, party := range activities {
 			silent = min(silent, party.IdleFor())
 		}
-		if silent >= limit {
-			cancel(fmt.Errorf("%w: %w", Error(limit), context.DeadlineExceeded))
+		if silent >= timeout {
+			cancel(fmt.Errorf("%w: %w", Error(timeout), context.DeadlineExceeded))
 			return
 		}
 
 		mu.Lock()
 		defer mu.Unlock()
 		if ctx.Err() == nil {
-			clock.Reset(limit - silent)
+			clock.Reset(timeout - silent)
 		}
 	}
 
 	mu.Lock()
 	defer mu.Unlock()
-	clock = time.AfterFunc(limit, check)
+	clock = time.AfterFunc(timeout, check)
 	return ctx, func() {
 		cancel(nil)
 		mu.Lock()

@@ -51,17 +51,17 @@ type Watcher struct {
 }
 
 // WatchWithPings returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled
-// when no ping has succeeded within the limit. A call that takes less than a tenth of the limit causes no ping.
-func WatchWithPings(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
+// when no ping has succeeded within the timeout. A call that takes less than a tenth of the timeout causes no ping.
+func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
 
-	stopCounting := StartPeriodic(ctx, limit/steps, func(context.Context) {
+	stopCounting := StartPeriodic(ctx, timeout/steps, func(context.Context) {
 		if w.silent.Add(1) >= steps {
-			cancel(Error(limit))
+			cancel(Error(timeout))
 		}
 	})
-	stopPinging := StartPeriodic(ctx, limit/steps, func(ctx context.Context) {
+	stopPinging := StartPeriodic(ctx, timeout/steps, func(ctx context.Context) {
 		if ping(ctx) == nil {
 			w.silent.Store(0)
 		}

@@ -55,11 +55,11 @@ const progressVersion = 1
 // the previous night's results.
 const maxPause = 6 * time.Hour
 
-// CreateOutput opens the output at path. The task string describes everything that the results depend on, apart from the rows. If
-// an earlier run left results, CreateOutput calls next() to consume their rows, and checks that the task and the rows are
+// CreateOutput opens the output at path. taskDescription covers everything that the results depend on, apart from the rows. If
+// an earlier run left results, CreateOutput calls nextRow() to consume their rows, and checks that the task and the rows are
 // unchanged. If either has changed, or the results are too old, it sets Discarded, and the caller must restart from the first
 // row.
-func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
+func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
@@ -76,7 +76,7 @@ func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*
 	}
 	fileowner.ChownToDirOwner(o.file.Name()) // so that a trial run as root does not break the job's later runs
 
-	if err := o.resume(task, next); err != nil {
+	if err := o.resume(taskDescription, nextRow); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())
 	}
 	return o, nil
@@ -201,10 +201,10 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
-// Close ends the run. If "whole" is true, the results are complete, and they replace the file at the output's path.
-func (o *Output) Close(whole bool) (err error) {
+// Close ends the run. If complete is true, the results replace the file at the output's path.
+func (o *Output) Close(complete bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
-	if whole {
+	if complete {
 		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.AlreadyVerified(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()

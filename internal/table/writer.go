@@ -22,20 +22,20 @@ type Writer struct {
 
 // NewWriter returns a Writer for rows with this header and separator. It omits input columns that have the same name as an added
 // column, because they are results of an earlier run.
-func NewWriter(w io.Writer, separator string, header, added []string) *Writer {
+func NewWriter(w io.Writer, separator string, header, addedColumns []string) *Writer {
 	out := csv.NewWriter(w)
 	if separator != "" && separator != " " {
 		out.Comma, _ = utf8.DecodeRuneInString(separator)
 	}
-	return &Writer{csv: out, names: header, added: added}
+	return &Writer{csv: out, names: header, added: addedColumns}
 }
 
 func (w *Writer) WriteHeader() error { return w.Write(w.names, w.added) }
 
 // Write writes a row with its added cells. Input cells beyond the header's width come last, so that the added cells stay aligned
 // with their column names.
-func (w *Writer) Write(cells, added []string) error {
-	row := make([]string, 0, max(len(cells), len(w.names))+len(added))
+func (w *Writer) Write(cells, addedCells []string) error {
+	row := make([]string, 0, max(len(cells), len(w.names))+len(addedCells))
 	for i, name := range w.names {
 		switch {
 		case slices.Contains(w.added, name):
@@ -45,7 +45,7 @@ func (w *Writer) Write(cells, added []string) error {
 			row = append(row, "")
 		}
 	}
-	row = append(row, added...)
+	row = append(row, addedCells...)
 	row = append(row, cells[min(len(cells), len(w.names)):]...)
 
 	for i, cell := range row {

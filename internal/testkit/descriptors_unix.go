@@ -27,11 +27,11 @@ func withoutDescriptors(t *testing.T, do func() error) error {
 	return do()
 }
 
-// ExpectOpenFileLimitError calls do() with the open file limit set to 0, so the test must not be parallel. It expects an error that
-// says "too many open files". The error must not claim corruption, or advise discarding data.
-func ExpectOpenFileLimitError(t *testing.T, do func() error) {
+// ExpectOpenFileLimitError calls operation() with the open file limit set to 0, so the test must not be parallel. It expects an
+// error that says "too many open files". The error must not claim corruption, or advise discarding data.
+func ExpectOpenFileLimitError(t *testing.T, operation func() error) {
 	t.Helper()
-	err := withoutDescriptors(t, do)
+	err := withoutDescriptors(t, operation)
 	if err == nil || !strings.Contains(err.Error(), "too many open files") {
 		t.Fatalf("got %v, want too many open files", err)
 	}

@@ -13,10 +13,10 @@ import (
 // WaitTimeout is how long Eventually and RetryUntilOK wait. It is long, because the machine may be busy.
 const WaitTimeout = 90 * time.Second
 
-// Eventually waits until ok() returns true. After WaitTimeout, it fails t with a message that includes the description "what".
-func Eventually(t testing.TB, what string, ok func() bool) {
+// Eventually waits until condition() returns true. After WaitTimeout, it fails t with a message that includes description.
+func Eventually(t testing.TB, description string, condition func() bool) {
 	t.Helper()
-	RetryUntilOK(t, ConditionAsErrorFunc(what, ok))
+	RetryUntilOK(t, ConditionAsErrorFunc(description, condition))
 }
 
 // RetryUntilOK calls try() until it returns nil. After WaitTimeout, it fails t with the last error.
@@ -34,14 +34,14 @@ func RetryUntilOKWithin(t testing.TB, timeout time.Duration, try func() error) {
 	}
 }
 
-// ConditionAsErrorFunc adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the
-// "what" text.
-func ConditionAsErrorFunc(what string, ok func() bool) func() error {
+// ConditionAsErrorFunc adapts condition() for Poll. While condition() is false, the returned function fails with an error that
+// includes the description.
+func ConditionAsErrorFunc(description string, condition func() bool) func() error {
 	return func() error {
-		if ok() {
+		if condition() {
 			return nil
 		}
-		return errors.New("still waiting for: " + what)
+		return errors.New("still waiting for: " + description)
 	}
 }
 

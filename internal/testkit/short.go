@@ -10,11 +10,11 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
-// BenchmarkProblemSize returns a benchmark's problem size: the usual size, or the tiny size under -short, which only checks that
+// BenchmarkProblemSize returns a benchmark's problem size: normalSize, or shortModeSize under -short, which only checks that
 // it runs.
-func BenchmarkProblemSize(usual, tiny int) int {
+func BenchmarkProblemSize(normalSize, shortModeSize int) int {
 	if testing.Short() {
-		return tiny
+		return shortModeSize
 	}
-	return usual
+	return normalSize
 }

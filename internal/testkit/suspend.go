@@ -6,13 +6,13 @@ import (
 	"unsafe"
 )
 
-// TimeAfterSuspend returns the given time as it would read after the machine was suspended for d: the wall time has advanced, but
-// the monotonic reading has not. With a negative d, the result looks as if it had been recorded before such a suspend.
+// TimeAfterSuspend returns the given time as it would read after the machine was suspended: the wall time has advanced, but
+// the monotonic reading has not. With a negative suspendedFor, the result looks as if it had been recorded before such a suspend.
 //
 // Package time cannot set the two readings separately, so this relies on the layout of time.Time, and checks the result.
-func TimeAfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {
+func TimeAfterSuspend(t testing.TB, now time.Time, suspendedFor time.Duration) time.Time {
 	t.Helper()
-	later := now.Add(d)
+	later := now.Add(suspendedFor)
 	if hasMonotonic := now != now.Round(0); !hasMonotonic {
 		return later
 	}
@@ -21,9 +21,9 @@ func TimeAfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {
 		wall      uint64
 		monotonic int64
 	})(unsafe.Pointer(&later))
-	layout.monotonic -= int64(d)
+	layout.monotonic -= int64(suspendedFor)
 
-	if later.Sub(now) != 0 || later.Round(0).Sub(now) != d {
+	if later.Sub(now) != 0 || later.Round(0).Sub(now) != suspendedFor {
 		t.Errorf("cannot simulate a suspend: the layout of time.Time has changed")
 	}
 	return later

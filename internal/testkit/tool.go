@@ -18,12 +18,12 @@ func ToolPath(t testing.TB, name string) string {
 	return path
 }
 
-// FailIfToolMissing fails the test with installation advice if err, the result of looking for a tool, is not nil. It does not skip,
-// because a skipped test looks like a passed one.
-func FailIfToolMissing(t testing.TB, what string, err error) {
+// FailIfToolMissing fails the test with installation advice if lookupErr, the result of looking for a tool, is not nil. It does not
+// skip, because a skipped test looks like a passed one.
+func FailIfToolMissing(t testing.TB, tool string, lookupErr error) {
 	t.Helper()
-	if err != nil {
-		t.Fatalf("this test needs %s (%v): `.ci/run tools` installs it, and prints the directory to add to PATH", what, err)
+	if lookupErr != nil {
+		t.Fatalf("this test needs %s (%v): `.ci/run tools` installs it, and prints the directory to add to PATH", tool, lookupErr)
 	}
 }
 

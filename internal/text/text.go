@@ -44,20 +44,20 @@ func EscapeLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// PrefixIfNotEmpty returns lead + s, or "" if s is empty.
-func PrefixIfNotEmpty(lead, s string) string {
+// PrefixIfNotEmpty returns prefix + s, or "" if s is empty.
+func PrefixIfNotEmpty(prefix, s string) string {
 	if s == "" {
 		return ""
 	}
-	return lead + s
+	return prefix + s
 }
 
 // Plural returns a number with its noun, such as "1 file" or "2 files".
-func Plural(n int, one, several string) string {
+func Plural(n int, singular, plural string) string {
 	if n == 1 {
-		return "1 " + one
+		return "1 " + singular
 	}
-	return fmt.Sprintf("%d %s", n, several)
+	return fmt.Sprintf("%d %s", n, plural)
 }
 
 // ShellQuote quotes s as one word of a shell command, on one line.

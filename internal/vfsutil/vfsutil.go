@@ -28,9 +28,9 @@ func Replace(path string, content []byte, mode fs.FileMode) error {
 }
 
 // ReplaceFileOnFS is like Replace, on the given file system, such as a test's in-memory one.
-func ReplaceFileOnFS(on vfs.FS, path string, content []byte) error {
+func ReplaceFileOnFS(fsys vfs.FS, path string, content []byte) error {
 	tmp := path + TemporarySuffix
-	f, err := on.Create(tmp, vfs.WriteCategoryUnspecified)
+	f, err := fsys.Create(tmp, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
@@ -41,29 +41,29 @@ func ReplaceFileOnFS(on vfs.FS, path string, content []byte) error {
 	}
 	err = errors.Join(err, f.Close())
 	if err == nil {
-		err = on.Rename(tmp, path)
+		err = fsys.Rename(tmp, path)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return syncParent(on, path)
+	return syncParent(fsys, path)
 }
 
 // MakeDir durably creates dir and its missing parents.
-func MakeDir(on vfs.FS, dir string) error {
+func MakeDir(fsys vfs.FS, dir string) error {
 	levels := []string{dir} // the directories whose entries must be synced, deepest first
-	for at := on.PathDir(dir); at != on.PathDir(at); at = on.PathDir(at) {
-		if _, err := on.Stat(at); err == nil {
+	for at := fsys.PathDir(dir); at != fsys.PathDir(at); at = fsys.PathDir(at) {
+		if _, err := fsys.Stat(at); err == nil {
 			break
 		}
 		levels = append(levels, at)
 	}
 
-	if err := on.MkdirAll(dir, 0o700); err != nil {
+	if err := fsys.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	for _, level := range slices.Backward(levels) {
-		if err := syncParent(on, level); err != nil {
+		if err := syncParent(fsys, level); err != nil {
 			return err
 		}
 	}
@@ -80,8 +80,8 @@ func syncParent(on vfs.FS, path string) error {
 }
 
 // SyncDir makes the entries of dir durable.
-func SyncDir(on vfs.FS, dir string) error {
-	d, err := on.OpenDir(dir)
+func SyncDir(fsys vfs.FS, dir string) error {
+	d, err := fsys.OpenDir(dir)
 	if err != nil {
 		return err
 	}

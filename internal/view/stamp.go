@@ -20,18 +20,18 @@ type ChangeStamp struct {
 	more   []ChangeCounter
 }
 
-// Include adds x to the stamp, unless x is already in st.inline.
-func (st *ChangeStamp) Include(x ChangeCounter) {
+// Include adds counter to the stamp, unless counter is already in st.inline.
+func (st *ChangeStamp) Include(counter ChangeCounter) {
 	for _, y := range st.inline[:min(st.n, len(st.inline))] {
-		if x == y {
+		if counter == y {
 			return
 		}
 	}
 
 	if st.n < len(st.inline) {
-		st.inline[st.n] = x
+		st.inline[st.n] = counter
 	} else {
-		st.more = append(st.more, x)
+		st.more = append(st.more, counter)
 	}
 	st.n++
 }

@@ -173,9 +173,9 @@ func NewDecisionFile(policy registry.Policy, decisions []Decision) (*DecisionFil
 	return f, nil
 }
 
-// ParseDecisionFile parses the output of DecisionFile.Bytes. name is the file's name, for error messages.
-func ParseDecisionFile(name string, text []byte) (*DecisionFile, error) {
-	if err := formatversion.CheckJSON(name, text, handedInVersion); err != nil {
+// ParseDecisionFile parses the output of DecisionFile.Bytes. fileName is only for error messages.
+func ParseDecisionFile(fileName string, text []byte) (*DecisionFile, error) {
+	if err := formatversion.CheckJSON(fileName, text, handedInVersion); err != nil {
 		return nil, err
 	}
 	f := new(DecisionFile)
@@ -184,7 +184,7 @@ func ParseDecisionFile(name string, text []byte) (*DecisionFile, error) {
 		f, err = NewDecisionFile(f.Policy, f.Decisions)
 	}
 	if err != nil {
-		return nil, errtag.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
+		return nil, errtag.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", fileName, err)
 	}
 	return f, nil
 }

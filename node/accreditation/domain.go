@@ -80,14 +80,14 @@ type DomainOptions struct {
 // DomainChecker checks that organisations are listed by their domains. It is safe for concurrent use.
 type DomainChecker struct{ env DomainOptions }
 
-func NewDomainChecker(env DomainOptions) *DomainChecker { return &DomainChecker{env: env} }
+func NewDomainChecker(options DomainOptions) *DomainChecker { return &DomainChecker{env: options} }
 
 // domainsAtOnce is the number of domains that Check queries concurrently.
 const domainsAtOnce = 32
 
-// Check checks the entries' domains in order, and queries each domain only once. It passes each result to the callback "found",
+// Check checks the entries' domains in order, and queries each domain only once. It passes each result to the callback onResult,
 // one call at a time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
-func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, found func(*Entry, DomainCheck)) {
+func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, onResult func(*Entry, DomainCheck)) {
 	sharing := map[string][]*Entry{}
 	for _, e := range entries {
 		sharing[e.Domain] = append(sharing[e.Domain], e)
@@ -110,7 +110,7 @@ func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, found func(
 			reporting.Lock()
 			defer reporting.Unlock()
 			for _, e := range sharing[first.Domain] {
-				found(e, file.check(e.ID, url, err))
+				onResult(e, file.check(e.ID, url, err))
 			}
 			return nil
 		})

@@ -95,10 +95,10 @@ func (f *DecisionFile) handedIn() *registry.Operation {
 
 // SubmissionWindow returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
 // file has no such update.
-func (f *DecisionFile) SubmissionWindow() (at, until time.Time, ok bool) {
+func (f *DecisionFile) SubmissionWindow() (due, deadline time.Time, ok bool) {
 	update := f.handedIn()
 	if update == nil {
-		return at, until, false
+		return due, deadline, false
 	}
 	return agreedTime(update), lastChance(update, f.Policy), true
 }

@@ -18,7 +18,9 @@ type LookAlikeIndex struct {
 
 // NewLookAlikeIndex indexes the entries. Lookups return applicants last, so that a flood of applications cannot hide the
 // established organisation that they imitate.
-func NewLookAlikeIndex(all []*Entry) LookAlikeIndex { return LookAlikeIndex{listed: newKeyTable(all)} }
+func NewLookAlikeIndex(entries []*Entry) LookAlikeIndex {
+	return LookAlikeIndex{listed: newKeyTable(entries)}
+}
 
 // WithOverrides returns a copy of x in which the newer entries add to or replace the original ones. It discards the overrides of
 // any earlier call. Its cost does not depend on the size of x.

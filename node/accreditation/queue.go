@@ -170,14 +170,14 @@ func CompareOldestFirst(a, b *Entry) int {
 
 // PendingEntriesWithLookAlikes returns the entries that await a decision, oldest first, and fills in their look-alikes. The
 // argument must be the result of ListOrganisations.
-func (x LookAlikeIndex) PendingEntriesWithLookAlikes(all []*Entry) (waiting []*Entry) {
-	for _, e := range all {
+func (x LookAlikeIndex) PendingEntriesWithLookAlikes(organisations []*Entry) (pending []*Entry) {
+	for _, e := range organisations {
 		if e.Waits != "" {
 			e.Alike = x.Find(e)
-			waiting = append(waiting, e)
+			pending = append(pending, e)
 		}
 	}
-	return waiting
+	return pending
 }
 
 // The CSV columns that "dcann org accredit" reads, in addition to the identifier.
@@ -186,15 +186,15 @@ const (
 	DecisionColumn = "decision" // a Verdict, or empty; only "dcann org desk" writes this column
 )
 
-// WriteCSV writes entries as CSV for a spreadsheet. "added" lists the names of extra columns. The callback "more" returns an
-// entry's cells for those columns, and can be nil.
-func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) []string) error {
+// WriteCSV writes entries as CSV for a spreadsheet. extraColumns lists the names of extra columns. The callback extraCells returns
+// an entry's cells for those columns, and can be nil.
+func WriteCSV(w io.Writer, entries []*Entry, extraColumns []string, extraCells func(*Entry) []string) error {
 	if _, err := io.WriteString(w, table.BOM); err != nil {
 		return err
 	}
 
 	out := table.NewWriter(w, "", []string{"since", "waits", "id", "name", "lei", "jurisdiction", "roles", "domain", "domain_check",
-		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, added)
+		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, extraColumns)
 	out.Escape = func(cell string) string { return text.EscapeControls(strings.ReplaceAll(cell, "\n", " ")) }
 	if err := out.WriteHeader(); err != nil {
 		return err
@@ -205,8 +205,8 @@ func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) [
 		for _, other := range e.Alike {
 			alike = append(alike, other.String())
 		}
-		if more != nil {
-			cells = more(e)
+		if extraCells != nil {
+			cells = extraCells(e)
 		}
 
 		if err := out.Write([]string{e.Since.String(), e.Waits, string(e.ID), e.Name, e.LEI, string(e.Jurisdiction), joinRoles(e.Roles),

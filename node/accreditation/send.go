@@ -46,10 +46,10 @@ const sentAtOnce = 8
 
 // Send submits the statuses of a signed file, and is safe to repeat. The client must use linearizable reads.
 //
-// For a handed-in update, Send first waits until the agreed time, and announces the wait through the callback "say". For each
-// status that fails, it passes the iat and the error to the callback "explain", which can add advice.
-func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
-	explain func(iat int64, refusal error) error) ([]Outcome, error) {
+// For a handed-in update, Send first waits until the agreed time, and announces the wait through the callback printf. For each
+// status that fails, it passes the iat and the error to the callback addAdvice, which can add advice.
+func (f *DecisionFile) Send(ctx context.Context, c *client.Client, printf func(format string, args ...any),
+	addAdvice func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
 	for i, d := range f.Decisions {
 		if !d.NeedsSignature() {
@@ -64,7 +64,7 @@ func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(form
 	}
 
 	if f.handedIn() != nil {
-		if err := f.awaitAgreedTime(ctx, c, statuses[0], say); err != nil {
+		if err := f.awaitAgreedTime(ctx, c, statuses[0], printf); err != nil {
 			return nil, err
 		}
 	}
@@ -82,7 +82,7 @@ func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(form
 			o.Name = f.heads[i].Record.Name
 			o.Result, err = f.send(ctx, c, i, status)
 			if err != nil {
-				o.RecordFailure(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
+				o.RecordFailure(addAdvice(status.Iat, cmp.Or(context.Cause(ctx), err)))
 			} else if f.Decisions[i].Verdict == Declined {
 				o.Result = string(Declined)
 			}

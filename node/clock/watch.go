@@ -90,11 +90,11 @@ const (
 	clockUnverified             // after a reboot, the clock shows a gap of more than maxGap
 )
 
-// NewMonitor returns a Monitor for a node's clocks, with the state that an earlier Monitor saved in dir. The function "last"
+// NewMonitor returns a Monitor for a node's clocks, with the state that an earlier Monitor saved in dir. lastEntryTime
 // returns the registry time of the last entry.
-func NewMonitor(dir, node string, clocks Clocks, last func() registry.Millis) (*Monitor, error) {
+func NewMonitor(dir, nodeName string, clocks Clocks, lastEntryTime func() registry.Millis) (*Monitor, error) {
 	path := filepath.Join(dir, watchFile)
-	w := &Monitor{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}
+	w := &Monitor{node: nodeName, clocks: clocks, last: lastEntryTime, boot: clocks.Boot(), path: path}
 
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -113,10 +113,10 @@ func NewMonitor(dir, node string, clocks Clocks, last func() registry.Millis) (*
 	return w, nil
 }
 
-// Check returns an error of kind Unavailable, with the reason, if the clock is suspect. The argument is true if this node is the
+// Check returns an error of kind Unavailable, with the reason, if the clock is suspect. isLeader is true if this node is the
 // leader, and so would write the next entry.
-func (w *Monitor) Check(leads bool) error {
-	now, warning, why, previous := w.update(leads)
+func (w *Monitor) Check(isLeader bool) error {
+	now, warning, why, previous := w.update(isLeader)
 	switch {
 	case warning == previous: // nothing new to report
 	case warning == noWarning:

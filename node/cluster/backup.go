@@ -19,10 +19,10 @@ import (
 // good one. That takes minutes on a large state.
 //
 // If the node cannot confirm that its state is complete, it returns an error of kind Unavailable: there is no leader, or the node
-// is partitioned or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is true,
+// is partitioned or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If allowStale is true,
 // Backup returns the node's state anyway, and the archive header's AsOf says how old it is. Backup always fails on a node that
 // has no data yet, or whose backups are newer than its data.
-func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, error) {
+func (c *Cluster) Backup(ctx context.Context, allowStale bool) (*fsm.StateSnapshot, error) {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return nil, err
 	}
@@ -36,15 +36,15 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, e
 	defer release()
 
 	header := archive.Header{Kind: "backup", Node: c.cfg.Name, Version: c.cfg.Version}
-	if err := c.confirmUpToDate(ctx, stale); err != nil {
-		if !stale {
+	if err := c.confirmUpToDate(ctx, allowStale); err != nil {
+		if !allowStale {
 			return nil, c.incompleteBackupError(err)
 		}
 		header.AsOf = new(c.stateAsOf(time.Now()))
 	}
 
 	if err := c.checkHasData(); err != nil {
-		if hasEntries, _ := c.data.HasEntriesAfterBootstrap(); stale && hasEntries {
+		if hasEntries, _ := c.data.HasEntriesAfterBootstrap(); allowStale && hasEntries {
 			return nil, peerrpc.Unavailablef("this node has no data yet in its state, but its Raft log has entries: " +
 				"wait until it is ready or, if the majority is lost, keep them with dcann cluster recover")
 		}

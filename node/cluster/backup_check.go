@@ -80,12 +80,12 @@ func IsBehindItsBackups(dir, timeline string) bool {
 }
 
 // CheckNoNewerBackups returns an error if a stopped node would be put on hold at its next start, because its backups are newer
-// than its data. It does not open the Raft log or the state, so it is only a prediction. dir is Config.Dir, and names are the
+// than its data. It does not open the Raft log or the state, so it is only a prediction. dir is Config.Dir, and backupNames are the
 // backup files that the node has no record of.
-func CheckNoNewerBackups(dir, node string, names []string, runs *lastbackup.UptimeHistory) error {
-	last := runs.Last()
-	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == node && f.Last > last.Position }
-	if IsBehindItsBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(names, runs), isLater) {
+func CheckNoNewerBackups(dir, nodeName string, backupNames []string, uptime *lastbackup.UptimeHistory) error {
+	last := uptime.Last()
+	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == nodeName && f.Last > last.Position }
+	if IsBehindItsBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(backupNames, uptime), isLater) {
 		return errWillBeBehind
 	}
 	return nil
@@ -182,9 +182,9 @@ func (c *Cluster) compareAtStart() {
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than its data. names are the files
-// that a backup command has found, and that this node has no record of.
-func (c *Cluster) PutOnHoldIfBehindBackups(names []string) {
+// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than its data. backupNames are the
+// files that a backup command has found, and that this node has no record of.
+func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	if c.backupCheck.isBehind() {
 		return
 	}
@@ -196,7 +196,7 @@ func (c *Cluster) PutOnHoldIfBehindBackups(names []string) {
 	}
 	c.cfg.Runs.Update(timeline.ID, c.raft.LastIndex())
 	if startup.IsSoleVoter(c.raft.Members(), c.cfg.Name) {
-		c.compare(timeline, backups.FilesForRollbackCheck(names, c.cfg.Runs), errSoleVoterBehind)
+		c.compare(timeline, backups.FilesForRollbackCheck(backupNames, c.cfg.Runs), errSoleVoterBehind)
 	}
 }
 

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// WriteChangeFile writes a change file (node/archive) to w, with the applied Raft entries that follow the index "after". term is the
-// Raft term at that index, or 0 if the caller does not know it. If "after" is 0, the file has no entries, and only reports this
+// WriteChangeFile writes a change file (node/archive) to w, with the applied Raft entries that follow afterIndex. term is the
+// Raft term at that index, or 0 if the caller does not know it. If afterIndex is 0, the file has no entries, and only reports this
 // node's applied index.
 //
 // WriteChangeFile neither reads nor flushes the state's rows, and does not block compaction of the Raft log. A node that cannot
@@ -27,7 +27,7 @@ import (
 //
 // If WriteChangeFile rejects the request, it does so before writing anything. The error's kind is NotFound if the Raft log does not
 // continue from the given index and term. The caller then needs a full backup.
-func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, after, term uint64) error {
+func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, afterIndex, term uint64) error {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return err
 	}
@@ -37,15 +37,15 @@ func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, after, term 
 	}
 	defer release()
 
-	upToDate := after > 0 && c.confirmUpToDate(ctx, true) == nil
+	upToDate := afterIndex > 0 && c.confirmUpToDate(ctx, true) == nil
 	h, err := c.changesHeader()
 	if err != nil {
 		return err
 	}
 	h.Stale = !upToDate
 
-	if after > 0 {
-		h.After = after
+	if afterIndex > 0 {
+		h.After = afterIndex
 		if err := c.checkLogContinues(ctx, h, term); err != nil {
 			return err
 		}

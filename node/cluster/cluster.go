@@ -86,7 +86,7 @@ func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
 func (c *Cluster) Err() error { return c.life.Err() }
 
 // Fail closes Done, and makes Err return the given error. It does not block.
-func (c *Cluster) Fail(why error) { c.life.Fail(why) }
+func (c *Cluster) Fail(err error) { c.life.Fail(err) }
 
 // AppliedIndex returns the Raft index up to which all entries are visible in the state. The Dcann-Index header carries it.
 func (c *Cluster) AppliedIndex() uint64 { return c.machine.AppliedIndex() }
@@ -108,7 +108,7 @@ func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, 
 // AnnouncePendingWrite announces a write that is about to be parsed and have its signature verified. While many writes are
 // announced, the leader delays its next batch to include them. The caller must call the returned function exactly once, even if
 // the write is invalid, and must do so before it calls Submit.
-func (c *Cluster) AnnouncePendingWrite() (parsed func()) {
+func (c *Cluster) AnnouncePendingWrite() (doneParsing func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
 	return backlog.done
@@ -146,23 +146,23 @@ func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshne
 // A new voter first catches up as a nonvoter, because a lagging voter would count towards the quorum. Join returns when the node
 // votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted
 // later. A replica never votes, so Join returns as soon as it serves reads.
-func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, replica bool) error {
-	return c.changer.Join(ctx, p, replica)
+func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, asReplica bool) error {
+	return c.changer.Join(ctx, p, asReplica)
 }
 
 // Remove takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when less than a majority
 // of the remaining voters is alive. A leader that is to be removed transfers leadership first.
-func (c *Cluster) Remove(ctx context.Context, name string) error {
-	return c.changer.Remove(ctx, name)
+func (c *Cluster) Remove(ctx context.Context, nodeName string) error {
+	return c.changer.Remove(ctx, nodeName)
 }
 
 // RemovalMessage returns a message that tells an operator that the named node was removed, and what to do about it.
-func RemovalMessage(name string) string { return membership.RemovalMessage(name) }
+func RemovalMessage(nodeName string) string { return membership.RemovalMessage(nodeName) }
 
 // TransferLeadership transfers leadership to the named voter, or to the healthiest voter if the name is empty. The error's kind
 // is Unavailable if that voter does not respond, is behind, or is less healthy than the leader.
-func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
-	return c.changer.TransferLeadership(ctx, to)
+func (c *Cluster) TransferLeadership(ctx context.Context, voterName string) error {
+	return c.changer.TransferLeadership(ctx, voterName)
 }
 
 // IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
@@ -173,11 +173,11 @@ func (c *Cluster) IsKnownNode(name string) bool {
 }
 
 // CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
-// bytes since the registry began. If full is true, every member also reads its Raft log and all rows of a snapshot of its state,
-// and compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may be
-// called on any node. The error's kind is Unavailable.
-func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckReport, error) {
-	return c.comparer.Check(ctx, full)
+// bytes since the registry began. If verifyAllRows is true, every member also reads its Raft log and all rows of a snapshot of its
+// state, and compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may
+// be called on any node. The error's kind is Unavailable.
+func (c *Cluster) CompareStates(ctx context.Context, verifyAllRows bool) (wire.CheckReport, error) {
+	return c.comparer.Check(ctx, verifyAllRows)
 }
 
 // ScrubErasedData runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from
@@ -242,7 +242,9 @@ func (c *Cluster) WitnessObjections() []logsigner.Objection {
 
 // WitnessFailure returns the error of the last cosigning request to the named witness, or nil. Only the leader has this
 // information.
-func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
+func (c *Cluster) WitnessFailure(witnessName string) error {
+	return c.publisher.Cosigner.Failure(witnessName)
+}
 
 // OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It
 // returns the errors of logsigner.ObjectionStore.Overrule.

@@ -327,8 +327,8 @@ func (c Config) validateNodes() error {
 	return nil
 }
 
-// ValidateFoundingMembers validates a list of founding members (Config.Nodes) for the node called name.
-func ValidateFoundingMembers(nodes []peerrpc.Peer, name string, replica bool) error {
+// ValidateFoundingMembers validates a list of founding members (Config.Nodes) for the node called ownName.
+func ValidateFoundingMembers(nodes []peerrpc.Peer, ownName string, isReplica bool) error {
 	if len(nodes) == 0 {
 		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +
 			"on a node that joins later, some current members")
@@ -351,9 +351,9 @@ func ValidateFoundingMembers(nodes []peerrpc.Peer, name string, replica bool) er
 		addresses[p.Address] = p.Name
 	}
 
-	if replica && names[name] {
+	if isReplica && names[ownName] {
 		return fmt.Errorf("this node is set to be a replica, but %s is among the founding members in the setting 'node': "+
-			"take it out of that list, and join it later", name)
+			"take it out of that list, and join it later", ownName)
 	}
 	return nil
 }

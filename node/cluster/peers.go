@@ -70,7 +70,7 @@ func (c *Cluster) UnreachablePeersWarning() string {
 // UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. If
 // this node is too stale for bounded reads, it does not wait that long: like networkCause, it lists every voter that is currently
 // unreachable.
-func (c *Cluster) UnreachableVoters() (total int, lost []string) {
+func (c *Cluster) UnreachableVoters() (totalVoters int, unreachable []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
 		minimum = 0
@@ -79,10 +79,10 @@ func (c *Cluster) UnreachableVoters() (total int, lost []string) {
 	voters := startup.VoterNames(c.raft.Members())
 	for _, name := range voters {
 		if lasted, err := c.others.OutageDuration(name); err != nil && lasted >= minimum {
-			lost = append(lost, name)
+			unreachable = append(unreachable, name)
 		}
 	}
-	return len(voters), lost
+	return len(voters), unreachable
 }
 
 // IsLeaderless reports whether this node has been without a leader for longer than an election normally takes, or ever since it

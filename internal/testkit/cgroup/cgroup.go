@@ -24,7 +24,7 @@ type Group struct{ dir string }
 var memoryV1 = regexp.MustCompile(`(?m)^\d+:memory:(.*)$`)
 
 // New creates a group with a limit in bytes. The caller must Close it after its processes have ended.
-func New(limit int64) (*Group, error) {
+func New(memoryLimitBytes int64) (*Group, error) {
 	own, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
 		return nil, fmt.Errorf("a memory limit needs Linux: %w", err)
@@ -47,7 +47,7 @@ func New(limit int64) (*Group, error) {
 	}
 	g := &Group{dir}
 
-	if err := g.set(limitFile, limit); err != nil {
+	if err := g.set(limitFile, memoryLimitBytes); err != nil {
 		return nil, errors.Join(err, g.Close())
 	}
 	if err := g.set(swapFile, 0); err != nil && !errors.Is(err, fs.ErrNotExist) { // a kernel without swap has no such file

@@ -33,9 +33,9 @@ type OpenAPISpec struct {
 	seen     map[string]bool // responses passed to Check, keyed by operation and status
 }
 
-// Read reads an OpenAPI file. The function "template" maps a request's path to the matching path template in the file.
-func Read(t testing.TB, path string, template func(path string) string) *OpenAPISpec {
-	c := &OpenAPISpec{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
+// Read reads an OpenAPI file. pathTemplateFor maps a request's path to the matching path template in the file.
+func Read(t testing.TB, path string, pathTemplateFor func(path string) string) *OpenAPISpec {
+	c := &OpenAPISpec{t: t, path: path, template: pathTemplateFor, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)
 	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
 	ForbidUnknownProperties(c.file)
@@ -48,18 +48,18 @@ func Read(t testing.TB, path string, template func(path string) string) *OpenAPI
 
 // ForbidUnknownProperties modifies a decoded OpenAPI file so that an object may have only the properties that its schema lists.
 // The published files allow unknown properties, because clients must ignore those that a later release adds.
-func ForbidUnknownProperties(v any) {
-	switch v := v.(type) {
+func ForbidUnknownProperties(spec any) {
+	switch spec := spec.(type) {
 	case []any:
-		for _, element := range v {
+		for _, element := range spec {
 			ForbidUnknownProperties(element)
 		}
 	case map[string]any:
-		for _, member := range v {
+		for _, member := range spec {
 			ForbidUnknownProperties(member)
 		}
-		if v["type"] == "object" && v["properties"] != nil && v["additionalProperties"] == nil {
-			v["additionalProperties"] = false
+		if spec["type"] == "object" && spec["properties"] != nil && spec["additionalProperties"] == nil {
+			spec["additionalProperties"] = false
 		}
 	}
 }
@@ -79,24 +79,24 @@ func (c *OpenAPISpec) ResolveJSONPointer(pointer string) (map[string]any, string
 func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1") }
 
 // Check fails the test if a response does not match the file. The response body can still be read afterwards.
-func (c *OpenAPISpec) Check(r *http.Request, answer *http.Response) {
+func (c *OpenAPISpec) Check(r *http.Request, actual *http.Response) {
 	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
-	response, pointer := c.ResolveJSONPointer(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
-	if response == nil && answer.StatusCode >= 400 {
+	response, pointer := c.ResolveJSONPointer(operation + "/responses/" + strconv.Itoa(actual.StatusCode))
+	if response == nil && actual.StatusCode >= 400 {
 		response, pointer = c.ResolveJSONPointer(operation + "/responses/default")
 	}
 
 	err := errors.New("the file has no such answer")
 	if response != nil {
-		err = errors.Join(c.checkHeaders(pointer, answer.Header), c.checkBody(pointer, answer))
+		err = errors.Join(c.checkHeaders(pointer, actual.Header), c.checkBody(pointer, actual))
 	}
 	if err != nil {
-		c.t.Errorf("%s %s, status %d, is not as %s says: %v", r.Method, r.URL.Path, answer.StatusCode, c.path, err)
+		c.t.Errorf("%s %s, status %d, is not as %s says: %v", r.Method, r.URL.Path, actual.StatusCode, c.path, err)
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.seen[operation+"/responses/"+strconv.Itoa(answer.StatusCode)] = true
+	c.seen[operation+"/responses/"+strconv.Itoa(actual.StatusCode)] = true
 }
 
 func (c *OpenAPISpec) checkHeaders(response string, got http.Header) (err error) {

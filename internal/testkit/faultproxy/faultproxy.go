@@ -71,31 +71,31 @@ func (p *Proxy) SetRule(rule Rule) {
 
 // ClearRule removes the rule. It returns the requests that matched since the call to SetRule, as "METHOD path", and whether the
 // fault was injected.
-func (p *Proxy) ClearRule() (seen []string, hit bool) {
+func (p *Proxy) ClearRule() (matchedRequests []string, faultInjected bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	seen = p.seen
-	hit = p.hit
+	matchedRequests = p.seen
+	faultInjected = p.hit
 	p.rule = Rule{}
 	p.seen = nil
 	p.hit = false
-	return seen, hit
+	return matchedRequests, faultInjected
 }
 
 // FaultFor records a request, and reports whether to inject the rule's fault into it. CORS preflight requests are ignored.
-func (p *Proxy) FaultFor(r *http.Request) (_ Fault, met bool) {
+func (p *Proxy) FaultFor(r *http.Request) (_ Fault, shouldInject bool) {
 	if r.Method == http.MethodOptions {
 		return Fault{}, false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	met = p.hit && p.rule.Lasting
+	shouldInject = p.hit && p.rule.Lasting
 	if p.rule.Match == nil || p.rule.Match(r) {
-		met = met || len(p.seen) == p.rule.Skip && p.rule.Fault != Fault{}
+		shouldInject = shouldInject || len(p.seen) == p.rule.Skip && p.rule.Fault != Fault{}
 		p.seen = append(p.seen, r.Method+" "+r.URL.Path)
 	}
-	p.hit = p.hit || met
-	return p.rule.Fault, met
+	p.hit = p.hit || shouldInject
+	return p.rule.Fault, shouldInject
 }
 
 // Handler puts the proxy in front of a server.

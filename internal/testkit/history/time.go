@@ -11,9 +11,9 @@ import (
 const maxClockOffset = 5 * time.Second
 
 // CheckRegistryTime reports whether an acknowledged operation has a valid registry time: the leader's clock at some moment
-// between the operation's first submission and its first acknowledgement. The start parameter is when the run began, by the wall
+// between the operation's first submission and its first acknowledgement. runStart is when the run began, by the wall
 // clock of the clients' machine. That clock is assumed to be correct.
-func (s *PassportHistory) CheckRegistryTime(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
+func (s *PassportHistory) CheckRegistryTime(op registry.OpID, registryTime registry.Millis, runStart time.Time) (Violation, bool) {
 	first := UnknownReturnTime
 	last := UnknownReturnTime
 	for _, e := range s.Events {
@@ -29,7 +29,7 @@ func (s *PassportHistory) CheckRegistryTime(op registry.OpID, at registry.Millis
 		return Violation{}, true // never acknowledged
 	}
 
-	took := at.Time().Sub(start)
+	took := registryTime.Time().Sub(runStart)
 	if took >= (first-maxClockOffset).Truncate(time.Millisecond) && took <= last+maxClockOffset {
 		return Violation{}, true
 	}

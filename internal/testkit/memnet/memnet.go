@@ -75,14 +75,14 @@ func Dial(ctx context.Context, _, address string) (net.Conn, error) {
 }
 
 // DialFrom is like Dial, but connects from the given source address, which need not be a loopback address.
-func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error) {
+func DialFrom(ctx context.Context, sourceIP net.IP, address string) (net.Conn, error) {
 	found, ok := listeners.Load(address)
 	if !ok {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
 
 	l := found.(*listener)
-	local := &net.TCPAddr{IP: from, Port: 1}
+	local := &net.TCPAddr{IP: sourceIP, Port: 1}
 	there := newPipe()
 	back := newPipe()
 	select {

@@ -21,8 +21,8 @@ func WriteCertificate(t *testing.T, certFile, keyFile string, serial int64) {
 	WriteCertificateExpiringAt(t, certFile, keyFile, serial, time.Now().Add(time.Hour))
 }
 
-// WriteCertificateExpiringAt is like WriteCertificate, but the certificate is valid for the two hours before end.
-func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial int64, end time.Time) {
+// WriteCertificateExpiringAt is like WriteCertificate, but the certificate is valid for the two hours before expiry.
+func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial int64, expiry time.Time) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -31,7 +31,7 @@ func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial i
 
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "localhost"}, DNSNames: []string{"localhost"},
-		NotBefore: end.Add(-2 * time.Hour), NotAfter: end, IsCA: true, BasicConstraintsValid: true,
+		NotBefore: expiry.Add(-2 * time.Hour), NotAfter: expiry, IsCA: true, BasicConstraintsValid: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {

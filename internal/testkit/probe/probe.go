@@ -40,12 +40,12 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	return ReadOKBody(c.Do(request))
 }
 
-// SumMetric sums the samples in a Prometheus text page whose lines begin with prefix and contain all the given texts. The second
-// result reports whether any sample matched.
-func SumMetric(page []byte, prefix string, texts ...string) (sum float64, found bool) {
-	for line := range strings.Lines(string(page)) {
+// SumMetric sums the samples in a Prometheus text page whose lines begin with namePrefix and contain all the given substrings. The
+// second result reports whether any sample matched.
+func SumMetric(metricsPage []byte, namePrefix string, substrings ...string) (sum float64, found bool) {
+	for line := range strings.Lines(string(metricsPage)) {
 		lacks := func(text string) bool { return !strings.Contains(line, text) }
-		if !strings.HasPrefix(line, prefix) || slices.ContainsFunc(texts, lacks) {
+		if !strings.HasPrefix(line, namePrefix) || slices.ContainsFunc(substrings, lacks) {
 			continue
 		}
 

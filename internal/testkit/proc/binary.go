@@ -11,14 +11,14 @@ import (
 	"testing"
 )
 
-// BuildDcann builds dcann from this tree and puts it at path. The tags and flags are those of "go build", and GOFLAGS applies. The
-// working directory must be inside the module.
+// BuildDcann builds dcann from this tree and puts it at outputPath. The tags and flags are those of "go build", and GOFLAGS
+// applies. The working directory must be inside the module.
 //
 // Go caches the linked binary for "go run", but not for "go build". So BuildDcann uses "go run", and all processes share one link
 // step for each variant. Build then copies the binary for each caller.
-func BuildDcann(ctx context.Context, path, tags string, flags ...string) error {
+func BuildDcann(ctx context.Context, outputPath, buildTags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
-	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
+	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", buildTags}, flags, []string{"-exec", "cp", dcann, outputPath})
 	_, err := ExecOutput(ctx, exec.Command("go", args...))
 	return err
 }
@@ -34,9 +34,9 @@ type binary struct {
 
 // DcannBinaryPath returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its
 // directory. All tests in the process share it, so their TestMain must defer RemoveBinaries.
-func DcannBinaryPath(t testing.TB, tags ...string) string {
+func DcannBinaryPath(t testing.TB, buildTags ...string) string {
 	t.Helper()
-	list := strings.Join(tags, ",")
+	list := strings.Join(buildTags, ",")
 	entry, _ := binaries.LoadOrStore(list, new(binary))
 	b := entry.(*binary)
 	b.once.Do(func() {

@@ -61,10 +61,10 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
-// LaunchWithLog is like Launch, but appends the output to the file at path, so that all runs of a restarted server share one
+// LaunchWithLog is like Launch, but appends the output to the file at logPath, so that all runs of a restarted server share one
 // file. Log and Describe do not show that output.
-func LaunchWithLog(cmd *exec.Cmd, path string) (*Process, error) {
-	log, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+func LaunchWithLog(cmd *exec.Cmd, logPath string) (*Process, error) {
+	log, err := os.OpenFile(logPath, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}

@@ -140,9 +140,9 @@ func (r *Registry) passport() *registry.Record {
 }
 
 // AppendLeaf adds a leaf to the log and to the map, without checking any rule. It returns the leaf's salt.
-func (r *Registry) AppendLeaf(t merkle.Type, k merkle.Key, seq uint64, signed string) (salt proof.Bytes32) {
+func (r *Registry) AppendLeaf(t merkle.Type, k merkle.Key, seq uint64, statement string) (salt proof.Bytes32) {
 	rand.Read(salt[:])
-	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], signed...))))
+	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], statement...))))
 	s := r.subjects[k]
 	s.before, s.opening = s.opening, s.opening.Next(leaf)
 	r.leaves = append(r.leaves, leaf)
@@ -199,8 +199,8 @@ func (r *Registry) SetVaultEndpoint(url string) {
 }
 
 // SetVaultStatus sets the accreditation status of the built-in provider, r.Vault.
-func (r *Registry) SetVaultStatus(t merkle.Type, status registry.OrgStatus) {
-	r.accredit(t, r.Vault, status, 1)
+func (r *Registry) SetVaultStatus(leafType merkle.Type, status registry.OrgStatus) {
+	r.accredit(leafType, r.Vault, status, 1)
 }
 
 // SetStrandAccepted appends Vault's acceptance of Alice's strand, or its withdrawal if accepted is false.
@@ -238,4 +238,4 @@ func (r *Registry) AppendFillerLeaves(n int) {
 }
 
 // CopyMapFrom replaces r's map with that of another branch, and leaves the log unchanged.
-func (r *Registry) CopyMapFrom(of *Registry) { r.subjects = maps.Clone(of.subjects) }
+func (r *Registry) CopyMapFrom(other *Registry) { r.subjects = maps.Clone(other.subjects) }

@@ -80,14 +80,14 @@ func (v Snapshot) Tile(t merkle.Tile) ([]byte, error) {
 }
 
 // WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at the given size.
-func (v Snapshot) WitnessRequest(old int64) wire.AddCheckpoint {
-	p, _ := v.Prefix(old, v) // fails if "old" is 0 or exceeds the log's size; no proof exists then
-	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
+func (v Snapshot) WitnessRequest(oldSize int64) wire.AddCheckpoint {
+	p, _ := v.Prefix(oldSize, v) // fails if oldSize is 0 or exceeds the log's size; no proof exists then
+	return wire.AddCheckpoint{Old: oldSize, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 
-// Cosign requests a cosignature from the witness at url, and appends it to the checkpoint's note.
-func (v *Snapshot) Cosign(ctx context.Context, url string) error {
-	w := client.Witness{URL: url, Transport: &http.Transport{DisableKeepAlives: true}}
+// Cosign requests a cosignature from the witness at witnessURL, and appends it to the checkpoint's note.
+func (v *Snapshot) Cosign(ctx context.Context, witnessURL string) error {
+	w := client.Witness{URL: witnessURL, Transport: &http.Transport{DisableKeepAlives: true}}
 	line, err := w.Add(ctx, v.WitnessRequest(0))
 	if size, ok := errors.AsType[wire.WitnessSize](err); ok {
 		line, err = w.Add(ctx, v.WitnessRequest(int64(size)))

@@ -38,18 +38,18 @@ func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body,
 }
 
 // FormField returns the value of the named form field in an HTML page.
-func (s *Site) FormField(page, name string) string {
+func (s *Site) FormField(pageHTML, name string) string {
 	s.T.Helper()
-	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(page)
+	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(pageHTML)
 	if m == nil {
-		s.T.Fatalf("the page has no field %s:\n%s", name, page)
+		s.T.Fatalf("the page has no field %s:\n%s", name, pageHTML)
 	}
 	return m[1]
 }
 
 // StartFailingWebhookReceiver starts a fake application that rejects every webhook with 503, so that the connector keeps the
 // events queued, no matter how old they are. The returned function waits for the next webhook, and returns its JSON values.
-func (s *Site) StartFailingWebhookReceiver(address string) (next func() []any) {
+func (s *Site) StartFailingWebhookReceiver(address string) (awaitWebhook func() []any) {
 	l, err := net.Listen("tcp", address)
 	s.Must(err)
 	bodies := make(chan string)
@@ -120,8 +120,8 @@ func (s *Site) StartConnector() Connector {
 }
 
 // FetchCustomers returns the response to GET /v1/customers from the connector's API at the given address.
-func (s *Site) FetchCustomers(api string) []any {
-	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
+func (s *Site) FetchCustomers(connectorAddress string) []any {
+	r, err := http.NewRequest(http.MethodGet, "http://"+connectorAddress+"/v1/customers", nil)
 	s.Must(err)
 	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))
 	_, body, err := probe.ReadResponse((&http.Client{Timeout: Timeout}).Do(r))

@@ -64,12 +64,12 @@ func (s *Site) CreateKeyFiles(names ...string) {
 	}
 }
 
-// RegisterOrg creates and accredits an organisation. The format and its args give additional flags for "org create". The keys are
+// RegisterOrg creates and accredits an organisation. flagsFormat and args give additional flags for "org create". The keys are
 // in NAME.pem and NAME-sign.pem.
-func (s *Site) RegisterOrg(name, format string, args ...any) (id string) {
+func (s *Site) RegisterOrg(name, flagsFormat string, args ...any) (id string) {
 	s.T.Helper()
 	s.CreateKeyFiles(name, name+"-sign")
-	id = s.Run("org create --rotation %s.pem --sign-key %[1]s-sign.pem %s", name, fmt.Sprintf(format, args...))
+	id = s.Run("org create --rotation %s.pem --sign-key %[1]s-sign.pem %s", name, fmt.Sprintf(flagsFormat, args...))
 	s.Accredit(id)
 	return id
 }
@@ -97,11 +97,11 @@ func (s *Site) RegisterCompany() (id string) {
 const PublicStrandFlags = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
 
 // NewCustomer creates a passport with a public strand that is not yet accepted.
-func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry.Digest) {
-	s.CreateKeyFiles(name)
-	id = s.Run("passport create --registry %s --rotation %s.pem", node, name)
+func (s *Site) NewCustomer(nodeURL, keyName, providerID string) (id string, strand registry.Digest) {
+	s.CreateKeyFiles(keyName)
+	id = s.Run("passport create --registry %s --rotation %s.pem", nodeURL, keyName)
 	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s",
-		node, name, vault, PublicStrandFlags, id))
+		nodeURL, keyName, providerID, PublicStrandFlags, id))
 }
 
 // ClusterStatus returns the output of "dcann cluster status" on node n1.

@@ -22,17 +22,17 @@ type Scenario struct {
 	fail context.CancelCauseFunc
 }
 
-// RunScenario creates a site with NewWithDefaultSettings, turns on EnableLogFiles, and calls play(). It waits for the goroutines in
-// Scenario.Work, and then fails t with the first failure, if any.
-func RunScenario(t testing.TB, program string, play func(*Scenario)) {
+// RunScenario creates a site with NewWithDefaultSettings, turns on EnableLogFiles, and calls scenario(). It waits for the
+// goroutines in Scenario.Work, and then fails t with the first failure, if any.
+func RunScenario(t testing.TB, dcannPath string, scenario func(*Scenario)) {
 	t.Helper()
-	d := &Scenario{Site: NewWithDefaultSettings(t, program)}
+	d := &Scenario{Site: NewWithDefaultSettings(t, dcannPath)}
 	d.EnableLogFiles()
 	d.T = scenarioT{t, d}
 	d.Ctx, d.fail = context.WithCancelCause(t.Context())
 	defer d.fail(nil)
 
-	d.Work.Go(func() { play(d) })
+	d.Work.Go(func() { scenario(d) })
 	d.Work.Wait()
 	if err := context.Cause(d.Ctx); err != nil {
 		t.Fatal(err)

@@ -24,20 +24,20 @@ type Process struct {
 }
 
 // NewServer returns a Process without starting it. Unlike StartServer, it may be called by several goroutines at once.
-func (s *Site) NewServer(name, format string, args ...any) *Process {
-	return &Process{Name: name, Args: strings.Fields(fmt.Sprintf(format, args...)), site: s}
+func (s *Site) NewServer(name, commandFormat string, args ...any) *Process {
+	return &Process{Name: name, Args: strings.Fields(fmt.Sprintf(commandFormat, args...)), site: s}
 }
 
 // StartServer starts a server, and stores it in s.Running under name.
-func (s *Site) StartServer(name, format string, args ...any) {
+func (s *Site) StartServer(name, commandFormat string, args ...any) {
 	s.T.Helper()
-	p := s.NewServer(name, format, args...)
+	p := s.NewServer(name, commandFormat, args...)
 	p.Start()
 	s.Running[name] = p
 }
 
 // StopServer sends a signal to a server and waits for it to exit. It returns the command line for restarting the server.
-func (s *Site) StopServer(name string, signal syscall.Signal) (line string) {
+func (s *Site) StopServer(name string, signal syscall.Signal) (commandLine string) {
 	s.T.Helper()
 	p := s.Running[name]
 	delete(s.Running, name)
@@ -112,7 +112,7 @@ func (p *Process) Kill() {
 func (s *Site) EnableLogFiles() { s.keepsLogs = true }
 
 // LogFile returns the path of the file to which the named server logs after a call to EnableLogFiles.
-func (s *Site) LogFile(name string) string { return s.Path(name + ".log") }
+func (s *Site) LogFile(serverName string) string { return s.Path(serverName + ".log") }
 
 // lastLines returns the last lines of each log file, for the test's output. In CI, the files are deleted with the machine.
 func (s *Site) lastLines() string {

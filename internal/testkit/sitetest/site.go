@@ -50,8 +50,8 @@ func New(t testing.TB) *Site {
 }
 
 // NewWithDefaultSettings makes an empty site whose commands have their default settings. The program's path must be absolute.
-func NewWithDefaultSettings(t testing.TB, program string) *Site {
-	s := &Site{T: t, Program: program, CommandTimeout: 2 * Timeout, Accreditation: "xa/accreditation.pem",
+func NewWithDefaultSettings(t testing.TB, dcannPath string) *Site {
+	s := &Site{T: t, Program: dcannPath, CommandTimeout: 2 * Timeout, Accreditation: "xa/accreditation.pem",
 		Running: map[string]*Process{}, Registries: map[string]string{}}
 	var err error
 	s.Dir, err = os.MkdirTemp("", "site-")
@@ -69,11 +69,11 @@ func NewWithDefaultSettings(t testing.TB, program string) *Site {
 }
 
 // BinaryPath returns the path of the dcann binary to test: $DCANN if set, otherwise a build of this tree with these tags.
-func BinaryPath(t testing.TB, tags ...string) string {
+func BinaryPath(t testing.TB, buildTags ...string) string {
 	t.Helper()
 	given := os.Getenv("DCANN")
 	if given == "" {
-		return proc.DcannBinaryPath(t, tags...)
+		return proc.DcannBinaryPath(t, buildTags...)
 	}
 
 	path, err := filepath.Abs(given)
@@ -99,8 +99,8 @@ func (s *Site) WithCommandPrefix(prefix ...string) *Site {
 
 // WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a memory limit, given in bytes.
 // WithMemoryLimit needs root on Linux.
-func (s *Site) WithMemoryLimit(memory int64) (*Site, error) {
-	group, err := cgroup.New(memory)
+func (s *Site) WithMemoryLimit(maxBytes int64) (*Site, error) {
+	group, err := cgroup.New(maxBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -138,8 +138,8 @@ func (s *Site) Read(name string) string {
 }
 
 // Command returns a dcann command. It splits the given line at spaces to get the arguments.
-func (s *Site) Command(line string) *exec.Cmd {
-	return s.CommandForProgram(s.Program, strings.Fields(line)...)
+func (s *Site) Command(commandLine string) *exec.Cmd {
+	return s.CommandForProgram(s.Program, strings.Fields(commandLine)...)
 }
 
 // CommandForProgram returns a command that runs any program at the site. It inherits none of the user's environment.
@@ -152,34 +152,34 @@ func (s *Site) CommandForProgram(program string, args ...string) *exec.Cmd {
 }
 
 // TryRun runs a dcann command, and returns its standard output. If the command fails, the error includes its output.
-func (s *Site) TryRun(format string, args ...any) (string, error) {
+func (s *Site) TryRun(commandFormat string, args ...any) (string, error) {
 	ctx, cancel := context.WithTimeout(s.T.Context(), s.CommandTimeout)
 	defer cancel()
-	out, err := proc.ExecOutput(ctx, s.Command(fmt.Sprintf(format, args...)))
+	out, err := proc.ExecOutput(ctx, s.Command(fmt.Sprintf(commandFormat, args...)))
 	return strings.TrimSpace(out), err
 }
 
 // Run is like TryRun, but fails the test if the command fails.
-func (s *Site) Run(format string, args ...any) string {
+func (s *Site) Run(commandFormat string, args ...any) string {
 	s.T.Helper()
-	out, err := s.TryRun(format, args...)
+	out, err := s.TryRun(commandFormat, args...)
 	s.Must(err)
 	return out
 }
 
 // ExpectOutput runs a command that must succeed and print the wanted text.
-func (s *Site) ExpectOutput(want, format string, args ...any) {
+func (s *Site) ExpectOutput(want, commandFormat string, args ...any) {
 	s.T.Helper()
-	if out := s.Run(format, args...); !strings.Contains(out, want) {
-		s.T.Errorf("dcann %s printed\n%s\nexpected %q", fmt.Sprintf(format, args...), out, want)
+	if out := s.Run(commandFormat, args...); !strings.Contains(out, want) {
+		s.T.Errorf("dcann %s printed\n%s\nexpected %q", fmt.Sprintf(commandFormat, args...), out, want)
 	}
 }
 
 // ExpectFailure runs a command that must fail and give this reason.
-func (s *Site) ExpectFailure(reason, format string, args ...any) {
+func (s *Site) ExpectFailure(wantError, commandFormat string, args ...any) {
 	s.T.Helper()
-	if out, err := s.TryRun(format, args...); err == nil || !strings.Contains(err.Error(), reason) {
-		s.T.Errorf("dcann %s: %v\n%s\nexpected it to fail with %q", fmt.Sprintf(format, args...), err, out, reason)
+	if out, err := s.TryRun(commandFormat, args...); err == nil || !strings.Contains(err.Error(), wantError) {
+		s.T.Errorf("dcann %s: %v\n%s\nexpected it to fail with %q", fmt.Sprintf(commandFormat, args...), err, out, wantError)
 	}
 }
 

@@ -75,8 +75,8 @@ func Open(dir string, c *client.Client, domains *accreditation.DomainChecker, no
 func (d *Server) Close() error { return d.notes.db.Close() }
 
 // WriteLinkFile builds the page's link from the listening address, writes it to LinkFile, and returns it.
-func (d *Server) WriteLinkFile(at net.Addr) (string, error) {
-	link := fmt.Sprintf("http://%s/%s/", at, d.token)
+func (d *Server) WriteLinkFile(listenAddr net.Addr) (string, error) {
+	link := fmt.Sprintf("http://%s/%s/", listenAddr, d.token)
 	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
 }
 

@@ -33,11 +33,11 @@ func (c *Coordinator) TransferToBest(ctx context.Context) error {
 	return c.transfer(ctx, func(candidate) error { return nil })
 }
 
-// TransferOnRequest transfers leadership at an operator's request, to the named voter or, if name is empty, to the healthiest
+// TransferOnRequest transfers leadership at an operator's request, to the named voter or, if voterName is empty, to the healthiest
 // one. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
-func (c *Coordinator) TransferOnRequest(ctx context.Context, name string) error {
+func (c *Coordinator) TransferOnRequest(ctx context.Context, voterName string) error {
 	ownRank := c.Health.Assess().AllFaults().Rank()
-	return c.transfer(ctx, requestedFilter(name, ownRank))
+	return c.transfer(ctx, requestedFilter(voterName, ownRank))
 }
 
 func (c *Coordinator) transfer(ctx context.Context, accept filter) error {
@@ -71,12 +71,12 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 
 // TransferTo transfers leadership to the named voter without checking its health. Raft is never allowed to choose the target,
 // because it might choose a dead node.
-func (c *Coordinator) TransferTo(name string) error {
+func (c *Coordinator) TransferTo(voterName string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
 	defer cancel()
 
-	address, _ := c.AddressOf(name)
-	future := c.Raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(address))
+	address, _ := c.AddressOf(voterName)
+	future := c.Raft.LeadershipTransferToServer(raft.ServerID(voterName), raft.ServerAddress(address))
 	err := c.Life.AwaitFuture(ctx, future)
 	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		c.Transfers.recordNewTransfer()

@@ -105,16 +105,16 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. During
 // a campaign, RequestPreVote retries sooner: when the voter's own pre-vote request shows that it has timed out. An unhealthy
 // voter sends no such request, so RequestPreVote also retries once after a pause that is longer than the heartbeat interval.
-func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, ask func() (bool, error)) (granted bool, err error) {
+func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {
-		return ask()
+		return send()
 	}
 
 	leaderless := c.rivals[voter].leaderless
 	pause := time.After(e.ElectionTimeout / 4)
 	for {
-		granted, err = ask()
+		granted, err = send()
 		if errors.Is(c.ctx.Err(), context.Canceled) {
 			return false, err // this node has withdrawn
 		}
