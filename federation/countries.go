@@ -165,15 +165,15 @@ func (cs Countries) Find(code registry.Country) *Country {
 }
 
 // Witnesses returns the countries whose cosignatures count towards the quorum on c's checkpoints.
-func (cs Countries) Witnesses(c *Country) (all []*Country) {
+func (cs Countries) Witnesses(c *Country) (witnessCountries []*Country) {
 	for i := range cs.Countries {
 		w := &cs.Countries[i]
 		canWitness := w.Code != c.Code && w.Cosigner.Key != "" && w.Serves()
 		if canWitness && (len(c.WitnessedBy) == 0 || slices.Contains(c.WitnessedBy, w.Code)) {
-			all = append(all, w)
+			witnessCountries = append(witnessCountries, w)
 		}
 	}
-	return all
+	return witnessCountries
 }
 
 // TrustFile returns the keys and the quorum that a client requires of a country by default, as a C2SP tlog-policy.
@@ -212,15 +212,15 @@ func (cs Countries) TrustFile(c *Country) []byte {
 
 // Witnessed returns the logs that the cosigner with this key should cosign, in the format of proof.ParseLogs. The
 // result is empty if no country has this cosigner.
-func (cs Countries) Witnessed(key string) (text []byte) {
-	hasKey := func(w *Country) bool { return w.Cosigner.Key == key }
+func (cs Countries) Witnessed(cosignerKey string) (logList []byte) {
+	hasKey := func(w *Country) bool { return w.Cosigner.Key == cosignerKey }
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if slices.ContainsFunc(cs.Witnesses(c), hasKey) {
-			text = append(text, c.LogLines()...)
+			logList = append(logList, c.LogLines()...)
 		}
 	}
-	return text
+	return logList
 }
 
 func invalid(format string, args ...any) error {

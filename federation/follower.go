@@ -291,16 +291,16 @@ func combineResults(errs []error) error {
 
 // RefreshFrom fetches the zone from one source. The error's kind is Unavailable or Unverifiable, or Invalid if the local
 // copy is damaged. If the error is ErrNotStored, the new zone is in use nevertheless.
-func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
+func (f *Follower) RefreshFrom(ctx context.Context, source Source) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
 	defer cancel()
 
-	err := f.refreshOnce(ctx, from)
+	err := f.refreshOnce(ctx, source)
 	for err == errConcurrentRefresh && ctx.Err() == nil {
-		err = f.refreshOnce(ctx, from)
+		err = f.refreshOnce(ctx, source)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot use the root zone at %v: %w", from, err)
+		return fmt.Errorf("cannot use the root zone at %v: %w", source, err)
 	}
 	return nil
 }
@@ -338,24 +338,24 @@ const DefaultRefresh = time.Minute
 // responds with status 429.
 const sourceRetryInterval = 20 * time.Second
 
-// Run refreshes the zone at the given interval until ctx is done, and calls report with each result. It refreshes sooner, but at
+// Run refreshes the zone at the given interval until ctx is done, and calls onRefresh with each result. It refreshes sooner, but at
 // most once per 5 s, if there is no zone, a source is unusable, or Hurry was called. A source that responds with status 429 is
 // skipped for 20 s.
-func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
+func (f *Follower) Run(ctx context.Context, refreshInterval time.Duration, onRefresh func(error)) {
 	for {
 		err := f.Refresh(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		report(err)
+		onRefresh(err)
 
 		if f.Zone() == nil {
 			f.Hurry()
 		}
 
 		// Wait for the interval or for Hurry, but at least for minRefreshInterval.
-		due := time.After(f.interval(every))
-		earliest := time.After(min(every, minRefreshInterval))
+		due := time.After(f.interval(refreshInterval))
+		earliest := time.After(min(refreshInterval, minRefreshInterval))
 		select {
 		case <-due:
 		case <-f.wake:
@@ -424,16 +424,16 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 
 // Remaining implements resolver.Federation. If the departed country has the status Left, Remaining returns the codes of all
 // countries that are active or leaving. Otherwise it returns nil.
-func (f *Follower) Remaining(departed registry.Country) (all []registry.Country) {
+func (f *Follower) Remaining(departedCountry registry.Country) (memberCountries []registry.Country) {
 	z := f.Zone()
-	if z == nil || z.Find(departed) == nil || z.Find(departed).Status.Status != Left {
+	if z == nil || z.Find(departedCountry) == nil || z.Find(departedCountry).Status.Status != Left {
 		return nil
 	}
 
 	for _, c := range z.Countries.Countries {
 		if c.Serves() {
-			all = append(all, c.Code)
+			memberCountries = append(memberCountries, c.Code)
 		}
 	}
-	return all
+	return memberCountries
 }

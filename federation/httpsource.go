@@ -16,13 +16,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// SourceAt returns the Source at location, which is an http or https URL, or otherwise a directory. Redirects are not
+// SourceAt returns the Source at urlOrDir, which is an http or https URL, or otherwise a directory. Redirects are not
 // followed. Credentials in the URL are sent as Basic authentication, and never appear in errors.
-func SourceAt(location string, transport http.RoundTripper) Source {
-	if strings.HasPrefix(location, "http://") || strings.HasPrefix(location, "https://") {
-		return httpSource{strings.TrimSuffix(location, "/"), transport}
+func SourceAt(urlOrDir string, transport http.RoundTripper) Source {
+	if strings.HasPrefix(urlOrDir, "http://") || strings.HasPrefix(urlOrDir, "https://") {
+		return httpSource{strings.TrimSuffix(urlOrDir, "/"), transport}
 	}
-	return Dir(location)
+	return Dir(urlOrDir)
 }
 
 // httpSource fetches the files of the root zone, the signed list of all registries, from a web server.

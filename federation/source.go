@@ -36,10 +36,12 @@ const (
 )
 
 // RoleFile returns the file name of one version of a TUF role: root, targets or snapshot.
-func RoleFile(role string, version int64) string { return fmt.Sprintf("%d.%s.json", version, role) }
+func RoleFile(tufRole string, version int64) string {
+	return fmt.Sprintf("%d.%s.json", version, tufRole)
+}
 
 // TargetFile returns the published file name of a countries.json, given the SHA-256 hash of its content.
-func TargetFile(sum []byte) string { return fmt.Sprintf("%x.%s", sum, Target) }
+func TargetFile(contentSHA256 []byte) string { return fmt.Sprintf("%x.%s", contentSHA256, Target) }
 
 // fileName matches the names of all files of a zone.
 var fileName = regexp.MustCompile(`^(timestamp|[1-9][0-9]{0,18}\.(root|targets|snapshot)|[0-9a-f]{64}\.countries)\.json$`)
@@ -49,8 +51,8 @@ const MaxRole = 64 << 10
 
 // Read returns the content of a file. The error's kind is Unverifiable if the file is too long, and Unavailable if it
 // cannot be read.
-func Read(ctx context.Context, from Source, name string) ([]byte, error) {
-	return readAtMost(ctx, from, name, unknownLength)
+func Read(ctx context.Context, source Source, fileName string) ([]byte, error) {
+	return readAtMost(ctx, source, fileName, unknownLength)
 }
 
 // unknownLength is passed to readAtMost when no signed metadata gives the file's length.

@@ -162,8 +162,8 @@ func (u *update) checkRollback(z *Zone) error {
 
 // Open fetches the zone and verifies it against one trusted root. It does not check expiry; see CheckTime. The error's
 // kind is Unavailable or Unverifiable.
-func Open(ctx context.Context, root []byte, from Source) (*Zone, error) {
-	r, err := newLoader(root, from)
+func Open(ctx context.Context, trustedRoot []byte, source Source) (*Zone, error) {
+	r, err := newLoader(trustedRoot, source)
 	if err != nil {
 		return nil, err
 	}

@@ -79,14 +79,14 @@ func (r Role) Warning(now time.Time) string {
 }
 
 // Countdown formats a remaining time in days, hours or minutes.
-func Countdown(left time.Duration) string {
+func Countdown(timeLeft time.Duration) string {
 	switch {
-	case left >= 48*time.Hour:
-		return fmt.Sprintf("%d days", left/(24*time.Hour))
-	case left >= 2*time.Hour:
-		return fmt.Sprintf("%d hours", left/time.Hour)
+	case timeLeft >= 48*time.Hour:
+		return fmt.Sprintf("%d days", timeLeft/(24*time.Hour))
+	case timeLeft >= 2*time.Hour:
+		return fmt.Sprintf("%d hours", timeLeft/time.Hour)
 	}
-	return fmt.Sprintf("%d min", left/time.Minute)
+	return fmt.Sprintf("%d min", timeLeft/time.Minute)
 }
 
 // Timestamp returns the version and expiry of timestamp.json.
@@ -95,13 +95,13 @@ func (z *Zone) Timestamp() Role { return z.Roles[timestampIndex] }
 func (z *Zone) timestampText() []byte { return z.files[len(z.files)-1].Text }
 
 // Warnings returns the non-empty warnings of all roles.
-func (z *Zone) Warnings(now time.Time) (all []string) {
+func (z *Zone) Warnings(now time.Time) (warnings []string) {
 	for _, r := range z.Roles {
 		if w := r.Warning(now); w != "" {
-			all = append(all, w)
+			warnings = append(warnings, w)
 		}
 	}
-	return all
+	return warnings
 }
 
 // Signers returns the keys whose signatures a client requires on a country's transparency log: the parsed result of
@@ -140,8 +140,8 @@ const maxRoots = 1024
 
 // Roots returns the trusted root, followed by all later roots that the source has. Each must be signed by both the
 // previous board and the new one. On an error, it still returns the roots that were valid.
-func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err error) {
-	return rootsUpTo(ctx, trusted, from, maxRoots)
+func Roots(ctx context.Context, trustedRoot []byte, source Source) (rootChain []File, err error) {
+	return rootsUpTo(ctx, trustedRoot, source, maxRoots)
 }
 
 // rootsUpTo is Roots with a limit for the number of new roots (TUF 5.3.2 to 5.3.7, and 5.3.9).
@@ -178,10 +178,10 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 }
 
 // HasRoot reports whether d contains the given root file. It compares only the signed content, not the formatting.
-func (d Dir) HasRoot(root []byte) bool {
+func (d Dir) HasRoot(rootFile []byte) bool {
 	var err error
 	defer recoverMalformed(&err)
-	wanted, err := trustedmetadata.New(root)
+	wanted, err := trustedmetadata.New(rootFile)
 	if err != nil {
 		return false
 	}
@@ -199,13 +199,13 @@ func recoverMalformed(err *error) {
 }
 
 // Verify fetches and verifies the zone at a source, starting from a trusted root, as a client without a local copy does.
-func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone, error) {
-	roots, err := Roots(ctx, root, from)
+func Verify(ctx context.Context, trustedRoot []byte, source Source, now time.Time) (*Zone, error) {
+	roots, err := Roots(ctx, trustedRoot, source)
 	if err != nil {
 		return nil, err
 	}
 
-	z, err := Open(ctx, roots[len(roots)-1].Text, from)
+	z, err := Open(ctx, roots[len(roots)-1].Text, source)
 	if err != nil {
 		return nil, err
 	}
@@ -215,15 +215,15 @@ func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone
 // OpenOwn is like Open, for a directory that only the caller writes to. A new root is written first, so after an interruption the
 // other files may still belong to an older root. OpenOwn therefore tries the roots from newest to oldest, and returns the first
 // zone that verifies. If none does, it returns the error for the newest root.
-func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
-	for _, root := range slices.Backward(roots) {
-		z, err := Open(context.Background(), root.Text, d)
+func OpenOwn(rootChain []File, ownDir Dir) (z *Zone, newestRootErr error) {
+	for _, root := range slices.Backward(rootChain) {
+		z, err := Open(context.Background(), root.Text, ownDir)
 		if err == nil {
 			return z, nil
 		}
-		first = cmp.Or(first, err)
+		newestRootErr = cmp.Or(newestRootErr, err)
 	}
-	return nil, first
+	return nil, newestRootErr
 }
 
 // RootMember is the name of a custom JSON field in the targets file. Its value is the Digest of the root that the targets were
@@ -233,8 +233,8 @@ const RootMember = "x-dcann-root"
 
 // Digest returns the SHA-256 of the signed part of a file, in hexadecimal. A hash of the whole file would not identify
 // it, because anyone can change its whitespace or drop a surplus signature.
-func Digest(signed any) string {
-	text, _ := cjson.EncodeCanonical(signed) // cannot fail: signing or verifying has encoded the same value
+func Digest(signedMetadata any) string {
+	text, _ := cjson.EncodeCanonical(signedMetadata) // cannot fail: signing or verifying has encoded the same value
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
@@ -268,17 +268,17 @@ var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
 // CheckBoardFollows checks that the board-signed files of z (root and targets) are a valid continuation of an earlier zone, which
 // may be nil. It fails if they are older than that zone's files, or conflict with them. The error's kind is Unverifiable.
-func (z *Zone) CheckBoardFollows(earlier *Zone) error {
+func (z *Zone) CheckBoardFollows(previousZone *Zone) error {
 	switch {
-	case earlier == nil || z.Version == earlier.Version:
+	case previousZone == nil || z.Version == previousZone.Version:
 		return nil
-	case z.Version.Contradicts(earlier.Version):
-		return fmt.Errorf("%w: the board has signed both %s and %s", ErrSplit, earlier.Version.Text(), z.Version.Text())
-	case !z.Version.After(earlier.Version):
+	case z.Version.Contradicts(previousZone.Version):
+		return fmt.Errorf("%w: the board has signed both %s and %s", ErrSplit, previousZone.Version.Text(), z.Version.Text())
+	case !z.Version.After(previousZone.Version):
 		return unverifiable("the zone was rolled back to root version %d and targets version %d: expected at least %d and %d",
-			z.Version.Root.Version, z.Version.Targets.Version, earlier.Version.Root.Version, earlier.Version.Targets.Version)
+			z.Version.Root.Version, z.Version.Targets.Version, previousZone.Version.Root.Version, previousZone.Version.Targets.Version)
 	}
-	if err := z.CheckFollows(earlier.Countries); err != nil {
+	if err := z.CheckFollows(previousZone.Countries); err != nil {
 		return unverifiable("%v", err)
 	}
 	return nil

@@ -69,8 +69,8 @@ type held struct {
 }
 
 // NewCollector returns a Collector that fetches each company's offers once per refresh interval. It does no I/O.
-func NewCollector(s CompanySource, refresh time.Duration, metrics prometheus.Registerer, log *slog.Logger) *Collector {
-	c := &Collector{source: s, refresh: refresh, log: log, changed: make(chan struct{}, 1),
+func NewCollector(source CompanySource, refreshInterval time.Duration, metrics prometheus.Registerer, log *slog.Logger) *Collector {
+	c := &Collector{source: source, refresh: refreshInterval, log: log, changed: make(chan struct{}, 1),
 		held: map[registry.ID]*held{}, busy: map[registry.ID]bool{},
 		fetches: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_offer_fetches_total",
 			Help: "Times that a company was asked for its offers, by result: ok, none, refused, unreachable or unproved."},

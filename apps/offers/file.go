@@ -99,22 +99,22 @@ func (f *File) Lines() (lines []grant.OfferLine) {
 }
 
 // Offers returns the offers in file order.
-func (f *File) Offers() (all []*grant.Offer) {
+func (f *File) Offers() (offers []*grant.Offer) {
 	for _, l := range f.lines {
 		if l.offer != nil {
-			all = append(all, l.offer)
+			offers = append(offers, l.offer)
 		}
 	}
-	return all
+	return offers
 }
 
 // OffersByID returns the offers with the given IDs. If an ID is unknown, the error's kind is NotFound.
-func (f *File) OffersByID(ids []string) (named []*grant.Offer, _ error) {
+func (f *File) OffersByID(ids []string) (offers []*grant.Offer, _ error) {
 	var known []string
 	for _, o := range f.Offers() {
 		known = append(known, o.ID)
 		if slices.Contains(ids, o.ID) {
-			named = append(named, o)
+			offers = append(offers, o)
 		}
 	}
 	for _, id := range ids {
@@ -122,7 +122,7 @@ func (f *File) OffersByID(ids []string) (named []*grant.Offer, _ error) {
 			return nil, registry.Errorf(registry.NotFound, "%s has no offer %.40q%s", f.Path, id, input.DidYouMean(id, known))
 		}
 	}
-	return named, nil
+	return offers, nil
 }
 
 // Put adds an offer, or replaces the offer with the same id. Any error is a FileError, which may wrap ErrFull.

@@ -49,7 +49,7 @@ func (l ListedOffer) Check(now time.Time) error { return l.Offer.Check(*l.Party,
 
 // ParseList returns the well-formed, unexpired offers in a List. It silently skips malformed offers, since they may use a later
 // release's format. The error's kind is Invalid.
-func ParseList(body []byte, now time.Time) (all []ListedOffer, _ error) {
+func ParseList(body []byte, now time.Time) (offers []ListedOffer, _ error) {
 	var list List
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {
 		return nil, registry.Errorf(registry.Invalid, "the answer is not a list of offers: "+
@@ -68,9 +68,9 @@ func ParseList(body []byte, now time.Time) (all []ListedOffer, _ error) {
 		party := &grant.Party{Record: record, OrgStatus: c.Organisation.Status, Epoch: c.Organisation.Epoch, Uses: c.AccreditedUses}
 		for _, text := range c.Offers[:min(len(c.Offers), grant.MaxOffers)] {
 			if o, err := grant.ParseOffer(text); err == nil && o.Company == c.ID && now.Before(o.Expires) {
-				all = append(all, ListedOffer{o, party})
+				offers = append(offers, ListedOffer{o, party})
 			}
 		}
 	}
-	return all, nil
+	return offers, nil
 }

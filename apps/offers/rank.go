@@ -27,7 +27,7 @@ func (r RankedOffer) MatchesWishOrTag() bool { return len(r.Wishes)+len(r.Tags) 
 
 // Rank matches offers against the holder's tags and wishes, and sorts them by their value to the holder. See apps/DESIGN.md for
 // the rules. registry/client/js/matching.js implements the same ranking, and both are tested against testdata/vectors.json.
-func Rank(all []ListedOffer, tags []string, wishes []Wish, today time.Time) []RankedOffer {
+func Rank(offers []ListedOffer, tags []string, wishes []Wish, today time.Time) []RankedOffer {
 	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Expired(today) })
 	tags = slices.Compact(slices.Sorted(slices.Values(tags)))
 	wished := make([][]string, len(wishes))
@@ -39,9 +39,9 @@ func Rank(all []ListedOffer, tags []string, wishes []Wish, today time.Time) []Ra
 		tagged[i] = stem(tag)
 	}
 
-	ranked := make([]RankedOffer, len(all))
+	ranked := make([]RankedOffer, len(offers))
 	uses := map[string]int{}
-	for i, o := range all {
+	for i, o := range offers {
 		r := RankedOffer{ListedOffer: o}
 		var own []string
 		for _, tag := range o.Tags {

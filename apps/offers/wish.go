@@ -26,13 +26,13 @@ func (w Wish) Expired(today time.Time) bool {
 	return w.Until != "" && w.Until < today.Format(time.DateOnly)
 }
 
-// NewWish parses a wish as the holder typed it. The "until" argument is empty, a day or a month. A month without a year means the
-// next such month. If "until" is empty, the text may include the end date: "a bicycle, until March". The error's kind is Invalid.
-func NewWish(text, until string, today time.Time) (Wish, error) {
+// NewWish parses a wish as the holder typed it. endDate is empty, a day or a month. A month without a year means the
+// next such month. If endDate is empty, the text may include the end date: "a bicycle, until March". The error's kind is Invalid.
+func NewWish(text, endDate string, today time.Time) (Wish, error) {
 	w := Wish{Text: names.Normalize(strings.Join(strings.Fields(text), " "))}
-	if what, when, ok := strings.Cut(w.Text, " until "); ok && until == "" {
+	if what, when, ok := strings.Cut(w.Text, " until "); ok && endDate == "" {
 		w.Text = strings.TrimSuffix(what, ",")
-		until = when
+		endDate = when
 	}
 
 	if len(Keywords(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWishLength {
@@ -42,14 +42,14 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 		return w, registry.Errorf(registry.Invalid, "the wish: %v", err)
 	}
 
-	if until == "" {
+	if endDate == "" {
 		return w, nil
 	}
-	w.Until = lastDay(until, today)
+	w.Until = lastDay(endDate, today)
 	switch {
 	case w.Until == "":
 		return w, registry.Errorf(registry.Invalid, "invalid end date %.40q: expected a day such as 2027-03-15, "+
-			"or a month such as March", until)
+			"or a month such as March", endDate)
 	case w.Expired(today):
 		return w, registry.Errorf(registry.Invalid, "invalid end date %s: the date is in the past", w.Until)
 	}

@@ -27,10 +27,11 @@ import (
 // WithKeyVerification wraps an Opener so that it runs only once the organisation's verified record lists the server's signing
 // key. Until then, requests get status 503.
 //
-// The wrapper also sets Server.Resolver and counts public requests. A positive "rate" limits each client address to that many
-// requests per second. From the wrapped Opener's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and Describe.
-func WithKeyVerification(open Opener, rate float64) Opener {
-	return (&proved{openRole: open, rate: rate}).open
+// The wrapper also sets Server.Resolver and counts public requests. A positive requestsPerSecond limits each client address to that
+// many requests per second. From the wrapped Opener's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and
+// Describe.
+func WithKeyVerification(open Opener, requestsPerSecond float64) Opener {
+	return (&proved{openRole: open, rate: requestsPerSecond}).open
 }
 
 type proved struct {

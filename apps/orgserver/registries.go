@@ -81,16 +81,16 @@ func (r *TrustedRegistries) close() {
 }
 
 // Countries returns the countries in the root zone or, if there is no root zone, in the trust file.
-func (r *TrustedRegistries) Countries() (all []registry.Country) {
+func (r *TrustedRegistries) Countries() (countries []registry.Country) {
 	if r.zone == nil {
 		for _, log := range r.File.Trust().Logs() {
-			all = append(all, log.Country)
+			countries = append(countries, log.Country)
 		}
 	} else if zone := r.zone.Zone(); zone != nil {
 		for _, c := range zone.Countries.Countries {
-			all = append(all, c.Code)
+			countries = append(countries, c.Code)
 		}
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	slices.Sort(countries)
+	return slices.Compact(countries)
 }

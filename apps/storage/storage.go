@@ -39,8 +39,9 @@ func WrapIfDiskFull(err error) error {
 
 // NewUnsupportedFormatError returns the error for a store that a newer release has written. The arguments are the store's format
 // version and the version that this release supports.
-func NewUnsupportedFormatError(found, known int) error {
-	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
+func NewUnsupportedFormatError(storedVersion, supportedVersion int) error {
+	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+		storedVersion, supportedVersion)
 }
 
 // MaxKeyLength is the maximum length of a row key, in bytes.

@@ -28,16 +28,16 @@ func (t *Txn) Fail(err error) {
 }
 
 // Lock takes the named lock until the transaction ends: see Tx.Lock.
-func (t *Txn) Lock(name string) {
+func (t *Txn) Lock(lockName string) {
 	if t.err == nil {
-		t.err = t.Tx.Lock(name)
+		t.err = t.Tx.Lock(lockName)
 	}
 }
 
-// Get decodes a row into v, and reports whether the row exists.
-func (t *Txn) Get(key string, v any) bool {
+// Get decodes a row into target, and reports whether the row exists.
+func (t *Txn) Get(key string, target any) bool {
 	value, ok := t.GetBytes(key)
-	return ok && t.Decode(key, value, v)
+	return ok && t.Decode(key, value, target)
 }
 
 // GetBytes returns a row without decoding it, and reports whether the row exists.
@@ -52,9 +52,9 @@ func (t *Txn) GetBytes(key string) ([]byte, bool) {
 	return value, err == nil
 }
 
-// Decode decodes a row's value into v, and reports whether the transaction is still free of errors.
-func (t *Txn) Decode(key string, value []byte, v any) bool {
-	t.Fail(t.Codec.Decode(key, value, v))
+// Decode decodes a row's value into target, and reports whether the transaction is still free of errors.
+func (t *Txn) Decode(key string, encoded []byte, target any) bool {
+	t.Fail(t.Codec.Decode(key, encoded, target))
 	return t.err == nil
 }
 
@@ -79,25 +79,25 @@ type KeyValue[V any] struct {
 	Value V
 }
 
-// Scan returns at most n rows with the prefix, whose keys are greater than prefix+after. If end is not empty, the keys must also
-// be less than prefix+end.
-func Scan[V any](t *Txn, prefix, after, end string, n int) (all []KeyValue[V]) {
+// Scan returns at most limit rows with the prefix, whose keys are greater than prefix+afterKey. If beforeKey is not empty, the keys
+// must also be less than prefix+beforeKey.
+func Scan[V any](t *Txn, prefix, afterKey, beforeKey string, limit int) (rows []KeyValue[V]) {
 	if t.err != nil {
 		return nil
 	}
-	if after != "" {
-		after = prefix + after
+	if afterKey != "" {
+		afterKey = prefix + afterKey
 	}
 
-	t.Fail(t.Reader.Scan(prefix, after, func(key string, value []byte) bool {
-		if end != "" && key[len(prefix):] >= end {
+	t.Fail(t.Reader.Scan(prefix, afterKey, func(key string, value []byte) bool {
+		if beforeKey != "" && key[len(prefix):] >= beforeKey {
 			return false
 		}
-		all = append(all, KeyValue[V]{Key: key[len(prefix):]})
-		return t.Decode(key, value, &all[len(all)-1].Value) && len(all) < n
+		rows = append(rows, KeyValue[V]{Key: key[len(prefix):]})
+		return t.Decode(key, value, &rows[len(rows)-1].Value) && len(rows) < limit
 	}))
 	if t.err != nil {
 		return nil
 	}
-	return all
+	return rows
 }

@@ -17,9 +17,9 @@ import (
 // RunOfferCollector keeps the list at offers.Path up to date until ctx is done. The list is empty until RunOfferCollector is
 // called. Call it only once. The given transport sends the requests to companies' domains, and must guard against SSRF (see
 // package fetch).
-func (h *Host) RunOfferCollector(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
-	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
-	offers.NewCollector(source, refresh, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)
+func (h *Host) RunOfferCollector(ctx context.Context, transport http.RoundTripper, refreshInterval time.Duration, log *slog.Logger) {
+	source := companies{h, transport, fetch.WithLocalhost(transport)}
+	offers.NewCollector(source, refreshInterval, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)
 }
 
 func (h *Host) publishOffers(list offers.List) {

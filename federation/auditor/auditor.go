@@ -212,11 +212,11 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 // The error may be a *MisbehaviourError, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong
 // signature or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are
 // corrupt.
-func (a *Auditor) AuditCheckpoint(ctx context.Context, signed string) error {
+func (a *Auditor) AuditCheckpoint(ctx context.Context, signedCheckpoint string) error {
 	receivedAt := a.config.Now()
-	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
+	c, err := a.registry.Load().trust.Open(signedCheckpoint) // verifies the log's signature
 	if err == nil {
-		_, err = proof.ParseCheckpoint(signed) // stricter than Open: refuses size 0 and additional lines
+		_, err = proof.ParseCheckpoint(signedCheckpoint) // stricter than Open: refuses size 0 and additional lines
 	}
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
@@ -244,7 +244,7 @@ func (a *Auditor) AuditCheckpoint(ctx context.Context, signed string) error {
 			}
 
 			cosigned := c
-			cosigned.Note = signed
+			cosigned.Note = signedCheckpoint
 			return a.checkSeal(m, cosigned, receivedAt)
 		})
 	})

@@ -12,22 +12,22 @@ import (
 )
 
 // Changes describes everything that the proposal would change in the root zone, for the members of the board to review before
-// they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds. The
-// base is the current zone, or nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
-func (p *Proposal) Changes(base *federation.Zone) []string {
+// they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds.
+// currentZone is nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
+func (p *Proposal) Changes(currentZone *federation.Zone) []string {
 	var before, after textLines
 	if p.Board != nil {
 		after.addBoard(p.Board)
-		if base != nil {
-			before.addBoard(FromZone(base))
+		if currentZone != nil {
+			before.addBoard(FromZone(currentZone))
 		}
 	}
 	after.addCountries(p.Countries)
-	if base != nil {
-		before.addCountries(base.Countries)
+	if currentZone != nil {
+		before.addCountries(currentZone.Countries)
 	}
 
-	lines := p.header(base)
+	lines := p.header(currentZone)
 	for _, setting := range before {
 		if !slices.Contains(after, setting) {
 			lines = append(lines, "- "+setting)
@@ -41,21 +41,21 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	return lines
 }
 
-func (p *Proposal) header(base *federation.Zone) []string {
+func (p *Proposal) header(currentZone *federation.Zone) []string {
 	scope := "countries"
 	if p.Board != nil {
 		scope = "board and countries"
 	}
 	lines := []string{fmt.Sprintf("proposal for zone version %d (%s), expires %s",
 		p.Version, scope, p.Expires.UTC().Format(time.DateOnly))}
-	if base == nil {
+	if currentZone == nil {
 		return lines
 	}
 
-	// Show when the keeper last signed the base zone, so that a member notices an outdated copy.
-	confirmed := base.Timestamp().Expires.Add(-federation.TimestampValidity)
+	// Show when the keeper last signed the current zone, so that a member notices an outdated copy.
+	confirmed := currentZone.Timestamp().Expires.Add(-federation.TimestampValidity)
 	return append(lines, fmt.Sprintf("compared with the zone of %s, root version %d",
-		confirmed.Format(time.RFC3339), base.Version.Root.Version))
+		confirmed.Format(time.RFC3339), currentZone.Version.Root.Version))
 }
 
 // textLines collects formatted lines of output.

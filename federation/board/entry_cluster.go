@@ -50,14 +50,15 @@ type CountryChangeRequestBuilder struct {
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// NewCountryChangeRequestBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from
-// those files.
-func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*CountryChangeRequestBuilder, error) {
-	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
+// NewCountryChangeRequestBuilder reads the node configuration files in nodeConfigDir. If entry has no endpoints, it fills them in
+// from those files.
+func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federation.Country, nodeConfigDir string,
+	readNode ReadNodeFunc) (*CountryChangeRequestBuilder, error) {
+	files, _ := fs.Glob(os.DirFS(nodeConfigDir), "*/node.yaml")
 	var voter NodeConfig
 	var nodes []NodeConfig
 	for _, file := range files {
-		config, err := read(filepath.Join(dir, file))
+		config, err := readNode(filepath.Join(nodeConfigDir, file))
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +76,7 @@ func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federati
 	if len(entry.Endpoints) == 0 {
 		entry.Endpoints = defaultEndpoints(env, nodes)
 	}
-	return &CountryChangeRequestBuilder{env: env, dir: dir, voter: voter}, nil
+	return &CountryChangeRequestBuilder{env: env, dir: nodeConfigDir, voter: voter}, nil
 }
 
 // warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen if one of them is a

@@ -18,16 +18,16 @@ import (
 // This file adds the country code and the keys to a zone entry. The running registry is trusted only for its log's timeline
 // number. All keys come from the operator's own files, or from policies that those keys have signed.
 
-// AddKeys adds the country code, the log key and the accreditation keys to the entry. The successor parameter names the new
+// AddKeys adds the country code, the log key and the accreditation keys to the entry. newOperatorKey names the new
 // operator's key in a takeover, and is otherwise empty.
-func (c *CountryChangeRequestBuilder) AddKeys(ctx context.Context, entry *CountryChangeRequest, successor string) (err error) {
+func (c *CountryChangeRequestBuilder) AddKeys(ctx context.Context, entry *CountryChangeRequest, newOperatorKey string) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(c.dir)
 
 	var timeline uint64
 	switch {
-	case successor != "":
-		timeline, err = addSuccessorKeys(ctx, c.env, entry, c.voter, successor, own, c.answers)
+	case newOperatorKey != "":
+		timeline, err = addSuccessorKeys(ctx, c.env, entry, c.voter, newOperatorKey, own, c.answers)
 	case c.voter.Policy != "":
 		timeline, err = addFounderKeys(ctx, c.env, entry, c.voter, own, c.answers)
 	case slices.ContainsFunc(c.answers, func(a endpointAnswer) bool { return a.listsAny(c.voter.Country, own) }):

@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, the base parameter is
+// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, currentZone is
 // the zone that it changes, or nil for the first proposal.
 type Proposal struct {
 	Version   int64                `json:"version"`        // version of the targets file
@@ -44,13 +44,14 @@ type Signatures struct {
 	Targets []byte `json:"targets,omitzero"`
 }
 
-// NewProposal returns a proposal for the version after base, with no changes yet. If base is nil, the caller must set Board.
-func NewProposal(base *federation.Zone, now time.Time) *Proposal {
+// NewProposal returns a proposal for the version after currentZone, with no changes yet. If currentZone is nil, the caller must set
+// Board.
+func NewProposal(currentZone *federation.Zone, now time.Time) *Proposal {
 	p := &Proposal{Version: 1, Expires: now.UTC().Truncate(time.Second).Add(federation.BoardValidity),
 		Countries: federation.Countries{V: 1}}
-	if base != nil {
-		p.Version = base.Version.Targets.Version + 1
-		p.Countries = base.Countries
+	if currentZone != nil {
+		p.Version = currentZone.Version.Targets.Version + 1
+		p.Countries = currentZone.Countries
 		p.Countries.Countries = slices.Clone(p.Countries.Countries)
 		p.Countries.Auditors = slices.Clone(p.Countries.Auditors)
 	}
@@ -95,11 +96,11 @@ func encode(v any) ([]byte, error) {
 // reference to the board's decision. Existing keys that c does not list stay in the entry, marked as ended.
 //
 // If c has no accreditation keys, an existing country keeps its own.
-func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
+func (p *Proposal) SetCountry(c federation.Country, decision federation.Period) {
 	all := &p.Countries.Countries
-	why.Status = federation.Active
+	decision.Status = federation.Active
 	if p.Countries.Find(c.Code) == nil {
-		*all = append(*all, federation.Country{Code: c.Code, Status: why})
+		*all = append(*all, federation.Country{Code: c.Code, Status: decision})
 		slices.SortFunc(*all, func(a, b federation.Country) int { return cmp.Compare(a.Code, b.Code) })
 	}
 
@@ -114,7 +115,7 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	// A key that is already listed keeps its original Decision, unless it gains a new Successor. That hands the country to
 	// another operator, and so needs a new decision.
 	for i, l := range c.Logs {
-		c.Logs[i].Decision = why.Decision
+		c.Logs[i].Decision = decision.Decision
 		j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key })
 		if j >= 0 && (l.Successor == "" || l.Successor == old.Logs[j].Successor) {
 			c.Logs[i].Decision = old.Logs[j].Decision
@@ -132,20 +133,20 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 }
 
 // SetCountryStatus gives a country a new status, and moves the previous one to its history. The error's kind is Invalid.
-func (p *Proposal) SetCountryStatus(code registry.Country, next federation.Period) error {
+func (p *Proposal) SetCountryStatus(code registry.Country, newStatus federation.Period) error {
 	c := p.Countries.Find(code)
 	if c == nil {
 		return invalid("the zone has no country %.8q", code)
 	}
 	c.History = append(slices.Clip(c.History), c.Status)
-	c.Status = next
+	c.Status = newStatus
 	return nil
 }
 
 // Check returns an error if the zone's clients would refuse the proposal. Its kind is Conflict if the proposal is not for
-// the version after base, and otherwise Invalid.
-func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
-	next := NewProposal(base, now).Version
+// the version after currentZone, and otherwise Invalid.
+func (p *Proposal) Check(currentZone *federation.Zone, now time.Time) error {
+	next := NewProposal(currentZone, now).Version
 	validity := p.Expires.Sub(now)
 	switch {
 	case p.Version != next:
@@ -154,7 +155,7 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	case validity < federation.BoardValidity/2 || validity > federation.BoardValidity+clockSlack:
 		return invalid("the proposal expires at %s: expected 6 to 12 months from now; is this machine's clock right?",
 			p.Expires.Format(time.RFC3339))
-	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)): // Roles[0] is the root file
+	case p.Board == nil && (currentZone == nil || !currentZone.Roles[0].Expires.After(now)): // Roles[0] is the root file
 		return invalid("the board's members are unknown: " +
 			"the proposal does not list them, and the zone's root file is missing or has expired; propose with --renew")
 	}
@@ -175,8 +176,8 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	if _, err := federation.ParseCountries(text); err != nil {
 		return err
 	}
-	if base != nil {
-		if err := p.Countries.CheckFollows(base.Countries); err != nil {
+	if currentZone != nil {
+		if err := p.Countries.CheckFollows(currentZone.Countries); err != nil {
 			return err
 		}
 	}
@@ -196,7 +197,7 @@ type drafts struct {
 
 // drafts builds the proposal's files, and adds all valid signatures to them. The returned map says, for each key in p.Signatures,
 // whether the key belongs to a member and its signatures verify. The proposal must have passed Check.
-func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
+func (p *Proposal) drafts(currentZone *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
 	expires := p.Expires.UTC().Truncate(time.Second)
 	text, _ := encode(p.Countries)
 	sum := sha256.Sum256(text)
@@ -209,22 +210,22 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 
 	if p.Board != nil {
 		d.root = p.Board.root(expires)
-		if base != nil {
-			d.root.Signed.Version = base.Version.Root.Version + 1
+		if currentZone != nil {
+			d.root.Signed.Version = currentZone.Version.Root.Version + 1
 		}
 	}
 
 	// The targets name the root that they belong to, so that no server can pair them with an older root.
 	root := d.root
 	if root == nil {
-		root = base.Root
+		root = currentZone.Root
 	}
 	d.targets.Signed.UnrecognizedFields = map[string]any{federation.RootMember: federation.Digest(root.Signed)}
 
 	signed = map[jws.Multikey]bool{}
 	for _, key := range slices.Sorted(maps.Keys(p.Signatures)) {
 		s := p.Signatures[key]
-		valid := p.isMember(base, key)
+		valid := p.isMember(currentZone, key)
 		if valid {
 			valid = addSignature(d.targets, key, s.Targets)
 		}
@@ -237,21 +238,21 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 }
 
 // Digest returns a hash that identifies everything the members sign. p must have passed Check.
-func (p *Proposal) Digest(base *federation.Zone) string {
-	d, _ := p.drafts(base)
+func (p *Proposal) Digest(currentZone *federation.Zone) string {
+	d, _ := p.drafts(currentZone)
 	return federation.Digest(d.targets.Signed)
 }
 
 // boards returns the boards that must sign: the current one, and the proposed one if its members or threshold differ.
-func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
-	if base != nil {
-		all = append(all, FromZone(base))
+func (p *Proposal) boards(currentZone *federation.Zone) (all []*Board) {
+	if currentZone != nil {
+		all = append(all, FromZone(currentZone))
 	}
 	if p.Board == nil {
 		return all
 	}
 
-	unchanged := base != nil && p.Board.Threshold == all[0].Threshold && maps.Equal(p.Board.Members, all[0].Members)
+	unchanged := currentZone != nil && p.Board.Threshold == all[0].Threshold && maps.Equal(p.Board.Members, all[0].Members)
 	if !unchanged {
 		all = append(all, p.Board)
 	}
@@ -259,8 +260,8 @@ func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
 }
 
 // isMember reports whether key belongs to a member of a board that must sign.
-func (p *Proposal) isMember(base *federation.Zone, key jws.Multikey) bool {
-	for _, b := range p.boards(base) {
+func (p *Proposal) isMember(currentZone *federation.Zone, key jws.Multikey) bool {
+	for _, b := range p.boards(currentZone) {
 		for _, member := range b.Members {
 			if member == key {
 				return true
@@ -272,18 +273,18 @@ func (p *Proposal) isMember(base *federation.Zone, key jws.Multikey) bool {
 
 // Sign adds a member's signatures to the proposal. It returns any error from Check, or an error of kind Forbidden if key is not a
 // member's.
-func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (err error) {
-	if err := p.Check(base, now); err != nil {
+func (p *Proposal) Sign(currentZone *federation.Zone, key jws.Signer, now time.Time) (err error) {
+	if err := p.Check(currentZone, now); err != nil {
 		return err
 	}
 
 	public := key.Public().Multikey()
-	if !p.isMember(base, public) {
+	if !p.isMember(currentZone, public) {
 		return registry.Errorf(registry.Forbidden, "the key %s belongs to no member of the board", public)
 	}
 
 	var s Signatures
-	d, _ := p.drafts(base)
+	d, _ := p.drafts(currentZone)
 	s.Targets, err = key.Sign(canonical(d.targets))
 	if err == nil && d.root != nil {
 		s.Root, err = key.Sign(canonical(d.root))
@@ -298,9 +299,9 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 
 // MissingSignatures describes whose signatures are still needed, in one line per board. The result is empty if there are enough.
 // p must have passed Check.
-func (p *Proposal) MissingSignatures(base *federation.Zone) (missing []string) {
-	_, signed := p.drafts(base)
-	for i, b := range p.boards(base) {
+func (p *Proposal) MissingSignatures(currentZone *federation.Zone) (missing []string) {
+	_, signed := p.drafts(currentZone)
+	for i, b := range p.boards(currentZone) {
 		hasSigned := func(name string) bool { return signed[b.Members[name]] }
 		unsigned := slices.DeleteFunc(slices.Sorted(maps.Keys(b.Members)), hasSigned)
 		have := len(b.Members) - len(unsigned)

@@ -25,19 +25,19 @@ import (
 
 // OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. It trusts the given root or,
 // if that is nil, the directory's 1.root.json. Before the first Publish, the error is ErrNoZone.
-func OpenPublishedZone(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
+func OpenPublishedZone(d federation.Dir, trustedRoot []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", d, ErrNoZone)
 	}
 
-	if root == nil {
-		root, err = federation.Read(ctx, d, federation.RoleFile(metadata.ROOT, 1))
+	if trustedRoot == nil {
+		trustedRoot, err = federation.Read(ctx, d, federation.RoleFile(metadata.ROOT, 1))
 		if err != nil {
 			return nil, err
 		}
 	}
-	roots, err := federation.Roots(ctx, root, d)
+	roots, err := federation.Roots(ctx, trustedRoot, d)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it bac
 // Publish writes the files of a proposal that has enough signatures, with a new snapshot and timestamp signed by the online key.
 // If it is interrupted, call it again. It returns any error from Proposal.Check, or an error of kind Forbidden for too few
 // signatures or a wrong online key.
-func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
+func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
 	// whose name was mistyped.
 	if _, err := OpenPublishedZone(d, nil); err != nil && p.Version > 1 {
@@ -88,7 +88,7 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	}
 
 	targets := signed[0].Text
-	onlineFiles, err := signOnlineFiles(base, board, targets, p.Version, online, now)
+	onlineFiles, err := signOnlineFiles(base, board, targets, p.Version, onlineKey, now)
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 // The follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version, so if d
 // was restored from an old backup, RenewTimestamp refuses to sign the outdated files as current. The error's kind is Unverifiable
 // in that case, and Forbidden for a wrong online key.
-func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
+func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, onlineKey jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {
 		return err
@@ -203,7 +203,7 @@ func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.
 	if err != nil {
 		return err
 	}
-	fresh, err := signOnlineFiles(z, FromZone(z), targets, version, online, now)
+	fresh, err := signOnlineFiles(z, FromZone(z), targets, version, onlineKey, now)
 	if err != nil {
 		return err
 	}

@@ -6,14 +6,14 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// RecommendedAuditorQuorum returns the recommended auditor quorum for a zone with n auditors: a majority, so that compromising
+// RecommendedAuditorQuorum returns the recommended quorum for a zone with auditorCount auditors: a majority, so that compromising
 // one auditor is not enough to forge a proof. It returns 0 for fewer than three auditors, where a majority could not tolerate
 // losing one.
-func RecommendedAuditorQuorum(n int) int {
-	if n < 3 {
+func RecommendedAuditorQuorum(auditorCount int) int {
+	if auditorCount < 3 {
 		return 0
 	}
-	return n/2 + 1
+	return auditorCount/2 + 1
 }
 
 // quorumWarnings checks a proposed list of countries, cs, for a quorum that is weak or cannot be met. Clients accept a country's

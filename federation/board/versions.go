@@ -21,12 +21,12 @@ type PublishedVersion struct {
 	Proposed  time.Time
 }
 
-// ReadPublishedVersions returns the history of the zone in d, newest first, starting with the current zone (base). It stops at
+// ReadPublishedVersions returns the history of the zone in d, newest first, starting with currentZone. It stops at
 // the first version that is missing from d, as can happen after the keeper's server is lost. The earlier versions are not
 // verified, so they may be used only to reject a change, or to retire a key that the country's policy does not allow.
-func ReadPublishedVersions(d federation.Dir, base *federation.Zone) ([]PublishedVersion, error) {
-	all := []PublishedVersion{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
-	for number := base.Version.Targets.Version - 1; number > 0; number-- {
+func ReadPublishedVersions(d federation.Dir, currentZone *federation.Zone) ([]PublishedVersion, error) {
+	all := []PublishedVersion{{currentZone.Countries, currentZone.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
+	for number := currentZone.Version.Targets.Version - 1; number > 0; number-- {
 		v, err := readVersion(d, number)
 		if errors.Is(err, fs.ErrNotExist) {
 			break

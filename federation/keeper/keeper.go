@@ -44,7 +44,7 @@ type Env struct {
 }
 
 // ZoneCopyDir returns the subdirectory of a keeper's data directory (Env.Data) that holds its private copy of the zone.
-func ZoneCopyDir(data string) string { return filepath.Join(data, "followed") }
+func ZoneCopyDir(dataDir string) string { return filepath.Join(dataDir, "followed") }
 
 type keeper struct {
 	Env

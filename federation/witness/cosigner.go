@@ -55,8 +55,8 @@ var namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,127}(/[\w./-]{1,127}
 func (c *Cosigner) Key() string { return c.text }
 
 // Cosign returns the signature line to append to a signed checkpoint. It does not validate the checkpoint.
-func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
-	text := signed[:strings.LastIndex(signed, "\n\n")+1] // the checkpoint without its signatures
+func (c *Cosigner) Cosign(signedCheckpoint string, now time.Time) (string, error) {
+	text := signedCheckpoint[:strings.LastIndex(signedCheckpoint, "\n\n")+1] // the checkpoint without its signatures
 	signature, err := c.key.Sign(fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", now.Unix(), text))
 	if err != nil {
 		return "", fmt.Errorf("cosign: %w", err)

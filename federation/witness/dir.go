@@ -18,15 +18,15 @@ import (
 type LogDir string
 
 // MakeLogDir durably creates a log's subdirectory of the data directory, if it is missing. The origin is the log's name.
-func MakeLogDir(data, origin string) (LogDir, error) {
-	dir := filepath.Join(data, wire.OriginHash(origin))
+func MakeLogDir(dataDir, logOrigin string) (LogDir, error) {
+	dir := filepath.Join(dataDir, wire.OriginHash(logOrigin))
 	return LogDir(dir), durable.MakeDir(dir, 0o700)
 }
 
 func (d LogDir) FilePath(name string) string { return filepath.Join(string(d), name) }
 
 // FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
-func (d LogDir) FindEvidence(claim audit.Claim) (path string, kept bool) {
+func (d LogDir) FindEvidence(claim audit.Claim) (path string, exists bool) {
 	path = d.FilePath(string(claim) + ".evidence")
 	_, err := os.Stat(path)
 	return path, err == nil

@@ -174,8 +174,8 @@ func (w *Witness) errNotCosigned(path, origin string) error {
 // The error is a wire.WitnessSize if the request's old size differs from the last cosigned size. Its kind is Invalid if the old
 // size exceeds the new size, and Unverifiable if the consistency proof fails. Errors from proof.Trust.Open and Config.Approve are
 // passed on.
-func (w *Witness) AddCheckpoint(ctx context.Context, a wire.AddCheckpoint) (string, error) {
-	c, err := w.trusted.Load().trust.Open(a.Checkpoint)
+func (w *Witness) AddCheckpoint(ctx context.Context, request wire.AddCheckpoint) (string, error) {
+	c, err := w.trusted.Load().trust.Open(request.Checkpoint)
 	if err != nil {
 		if w.config.OnUntrusted != nil && !errors.Is(err, registry.Invalid) {
 			w.config.OnUntrusted()
@@ -185,8 +185,8 @@ func (w *Witness) AddCheckpoint(ctx context.Context, a wire.AddCheckpoint) (stri
 
 	l := w.log(c.Origin)
 	last := l.last.Load()
-	if err := checkConsistency(*last, c, a); err != nil {
-		w.keepEvidence(l, *last, c, a, err)
+	if err := checkConsistency(*last, c, request); err != nil {
+		w.keepEvidence(l, *last, c, request, err)
 		return "", err
 	}
 	if w.config.Approve != nil {

@@ -122,8 +122,8 @@ func Metrics(f *federation.Follower) metric.CollectorFunc {
 
 // Open returns a Follower with the zone loaded from its local copy in the server's data directory, and registers its metrics. It
 // makes no network request.
-func Open(c federation.Config, data string, metrics prometheus.Registerer) (*federation.Follower, error) {
-	c.Dir = federation.Dir(filepath.Join(data, "zone"))
+func Open(c federation.Config, dataDir string, metrics prometheus.Registerer) (*federation.Follower, error) {
+	c.Dir = federation.Dir(filepath.Join(dataDir, "zone"))
 	f, err := federation.NewFollower(c)
 	if err != nil {
 		return nil, fmt.Errorf("zone-root: %w", err)

@@ -123,16 +123,16 @@ func (t *Timeline) addFile(f File, made time.Time) {
 }
 
 // Timelines returns the catalog's timelines, sorted by the time of their last file.
-func (c Catalog) Timelines() (all []Timeline) {
+func (c Catalog) Timelines() (timelines []Timeline) {
 	add := func(f File, id, series string, made time.Time) *Timeline {
 		owner := SeriesOwner(series)
-		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id && t.Owner == owner })
+		i := slices.IndexFunc(timelines, func(t Timeline) bool { return t.ID == id && t.Owner == owner })
 		if i < 0 {
-			i = len(all)
-			all = append(all, Timeline{ID: id, Owner: owner, First: made})
+			i = len(timelines)
+			timelines = append(timelines, Timeline{ID: id, Owner: owner, First: made})
 		}
 
-		t := &all[i]
+		t := &timelines[i]
 		t.addFile(f, made)
 		return t
 	}
@@ -151,18 +151,18 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t.HasData = true
 	}
 	for _, p := range c.JournalChanges { // skip timelines without a backup: a journal alone cannot be restored
-		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
+		if slices.ContainsFunc(timelines, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
 			add(p.File, p.Timeline, p.Owner, p.Time)
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b Timeline) int { return a.Last.Compare(b.Last) })
-	return all
+	slices.SortStableFunc(timelines, func(a, b Timeline) int { return a.Last.Compare(b.Last) })
+	return timelines
 }
 
 // SeriesOwner returns the first two parts of a series name, such as "registry-fr": the kind of server, and its country or
 // organisation.
-func SeriesOwner(series string) string {
-	parts := strings.SplitN(series, "-", 3)
+func SeriesOwner(seriesName string) string {
+	parts := strings.SplitN(seriesName, "-", 3)
 	return strings.Join(parts[:min(2, len(parts))], "-")
 }

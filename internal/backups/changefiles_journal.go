@@ -93,7 +93,7 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 // NewestFilePerJournalBranch returns the last change file on each branch of a journal. A journal branches when it is rolled back.
 // Old branches still matter: if the database was rolled back with the journal, later backups also lack the entries of an old
 // branch.
-func NewestFilePerJournalBranch(changes []JournalChangeFile) (tips []JournalChangeFile) {
+func NewestFilePerJournalBranch(changes []JournalChangeFile) (newest []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
 	for _, p := range changes {
 		if p.End != p.Previous {
@@ -102,16 +102,18 @@ func NewestFilePerJournalBranch(changes []JournalChangeFile) (tips []JournalChan
 	}
 
 	for _, p := range slices.Backward(changes) {
-		if len(tips) == 0 || !covered[p.End] {
-			tips = append(tips, p)
+		if len(newest) == 0 || !covered[p.End] {
+			newest = append(newest, p)
 			covered[p.End] = true
 		}
 	}
-	return tips
+	return newest
 }
 
 // FullJournalCopyPrefix returns the name prefix of the change files that hold a whole copy of the given journal.
-func FullJournalCopyPrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
+func FullJournalCopyPrefix(journalID string) string {
+	return "changes-journal-" + journalID + "-whole-"
+}
 
 // NamePrefixWithoutTime returns the part of the file's name that precedes the time.
 func (p JournalChangeFile) NamePrefixWithoutTime() string {

@@ -35,14 +35,14 @@ type RestoreSelector struct {
 type PlanDescription interface{ Lines() []string }
 
 // PlanRestore lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
-func (ch *RestoreSelector) PlanRestore(ctx context.Context, prefix string, further ...string) (Plan, error) {
-	catalog, err := ch.ListRestoreCandidates(ctx, append([]string{ch.Destination}, further...)...)
+func (ch *RestoreSelector) PlanRestore(ctx context.Context, seriesPrefix string, extraLocations ...string) (Plan, error) {
+	catalog, err := ch.ListRestoreCandidates(ctx, append([]string{ch.Destination}, extraLocations...)...)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	plan, err := catalog.FilterBySeriesPrefix(prefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
-	knowsAncestors := strings.HasPrefix(prefix, RegistrySeriesName("", "")) // a registry's restore checks the earlier timelines itself
+	plan, err := catalog.FilterBySeriesPrefix(seriesPrefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
+	knowsAncestors := strings.HasPrefix(seriesPrefix, RegistrySeriesName("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is from a test restore, or began on an empty disk, "+
 			"name an earlier one with --timeline: %s",
@@ -55,7 +55,7 @@ func (ch *RestoreSelector) PlanRestore(ctx context.Context, prefix string, furth
 
 // ListExtraFilesInBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the
 // disaster, so a failure is only a warning.
-func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, given Catalog) Catalog {
+func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, known Catalog) Catalog {
 	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == ParentLocation(ch.File) {
 		return Catalog{}
 	}
@@ -73,7 +73,7 @@ func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, given 
 	}
 
 	sizes := map[string]int64{}
-	for _, f := range given.files {
+	for _, f := range known.files {
 		sizes[f.Name] = f.Size
 	}
 	isGiven := func(f File) bool { return f.Size > 0 && sizes[f.Name] == f.Size }

@@ -13,9 +13,9 @@ import (
 type Destination struct{ job job }
 
 // OpenDestination opens the output's directory or bucket. It fails if backups in this country must be encrypted and no recipient
-// is set. The retry parameter is the default for --retry. The caller must call Close.
-func (o *Output) OpenDestination(from BackupSource, country registry.Country, retry time.Duration) (Destination, error) {
-	j, err := o.newJob(from, retry)
+// is set. defaultRetryFor is the default for --retry. The caller must call Close.
+func (o *Output) OpenDestination(source BackupSource, country registry.Country, defaultRetryFor time.Duration) (Destination, error) {
+	j, err := o.newJob(source, defaultRetryFor)
 	if err != nil {
 		return Destination{}, err
 	}
@@ -32,23 +32,23 @@ func (d Destination) Close() { d.job.store.close() }
 // IsEncrypted reports whether Put encrypts the files that it stores.
 func (d Destination) IsEncrypted() bool { return d.job.encrypted() }
 
-// List returns the files whose names have the given prefix and sort later than the name in "after", sorted by name.
-func (d Destination) List(ctx context.Context, prefix, after string) ([]File, error) {
-	return d.job.store.list(ctx, prefix, after)
+// List returns the files whose names have the given prefix and sort later than afterName, sorted by name.
+func (d Destination) List(ctx context.Context, namePrefix, afterName string) ([]File, error) {
+	return d.job.store.list(ctx, namePrefix, afterName)
 }
 
 // CheckServerForRollback sends the names of the newest files to the server, and fails if the server's data is older than they are.
 func (d Destination) CheckServerForRollback(files []File) error { return d.job.compare(files) }
 
-// MeasureStoredSize returns the size that the file would have, after any encryption, if Put were called with copyTo.
-func (d Destination) MeasureStoredSize(copyTo func(io.Writer) error) (int64, error) {
+// MeasureStoredSize returns the size that the file would have, after any encryption, if Put were called with writeContent.
+func (d Destination) MeasureStoredSize(writeContent func(io.Writer) error) (int64, error) {
 	trial := newEncoder(io.Discard, d.job.encryptTo)
-	err := trial.finish(copyTo(trial))
+	err := trial.finish(writeContent(trial))
 	return trial.size(), err
 }
 
-// Put stores the output of copyTo under name, and returns the file's path. A failure leaves no new file. The error is fs.ErrExist
-// if the name is taken.
-func (d Destination) Put(ctx context.Context, name string, copyTo func(io.Writer) error) (string, error) {
-	return d.job.store.path(name), d.job.put(ctx, "changes", name, copyTo)
+// Put stores the output of writeContent under name, and returns the file's path. A failure leaves no new file. The error is
+// fs.ErrExist if the name is taken.
+func (d Destination) Put(ctx context.Context, name string, writeContent func(io.Writer) error) (string, error) {
+	return d.job.store.path(name), d.job.put(ctx, "changes", name, writeContent)
 }

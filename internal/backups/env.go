@@ -23,9 +23,9 @@ type Env struct {
 	listLimit time.Duration // how long listing a directory may take; 0 means stallLimit
 }
 
-// WithDefaultRetry returns e with Retry set to retry, unless it is already set.
-func (e Env) WithDefaultRetry(retry time.Duration) Env {
-	e.Retry = cmp.Or(e.Retry, &retry)
+// WithDefaultRetry returns e with Retry set to retryFor, unless it is already set.
+func (e Env) WithDefaultRetry(retryFor time.Duration) Env {
+	e.Retry = cmp.Or(e.Retry, &retryFor)
 	return e
 }
 

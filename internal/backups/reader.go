@@ -74,8 +74,8 @@ func isArmored(start []byte) bool {
 }
 
 // IsAgeEncrypted reports whether the given bytes are the beginning of an age file, binary or armoured.
-func IsAgeEncrypted(start []byte) bool {
-	return bytes.HasPrefix(start, []byte(ageIntro)) || isArmored(start)
+func IsAgeEncrypted(fileStart []byte) bool {
+	return bytes.HasPrefix(fileStart, []byte(ageIntro)) || isArmored(fileStart)
 }
 
 // begin detects whether the backup is encrypted, and sets r.plain.
@@ -126,13 +126,13 @@ func (r *Reader) describe(err error) error {
 	return cmp.Or(r.failure, fmt.Errorf("%w: use another copy (%v)", ErrDamaged, err))
 }
 
-// Cause returns the read error behind a parser's error, or err if no read failed. The parser's own error would mislead: if it
+// Cause returns the read error behind a parser's error, or parseErr if no read failed. The parser's own error would mislead: if it
 // receives no bytes, it reports that the file is not a backup.
-func (r *Reader) Cause(err error) error {
-	if err != nil && r.failure != nil {
+func (r *Reader) Cause(parseErr error) error {
+	if parseErr != nil && r.failure != nil {
 		return r.failure
 	}
-	return err
+	return parseErr
 }
 
 func (r *Reader) Close() {

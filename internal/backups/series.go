@@ -29,11 +29,11 @@ const (
 // complete reports whether c describes a regular backup with all of its server's data.
 func (c BackupHealth) complete() bool { return c == Good || c == Empty }
 
-// OrganisationSeriesName returns the series name for the backups of a gate or a connector: kind, followed by the last characters of
-// the organisation's ID. A series name is the file name prefix that identifies a server.
-func OrganisationSeriesName(kind string, organisation registry.ID) string {
+// OrganisationSeriesName returns the series name for the backups of a gate or a connector: serverKind, followed by the last
+// characters of the organisation's ID. A series name is the file name prefix that identifies a server.
+func OrganisationSeriesName(serverKind string, organisation registry.ID) string {
 	const length = 8
-	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
+	return serverKind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
 // RegistrySeriesName returns the series name (the file name prefix) for a registry node's backups. With an empty node, it returns the

@@ -53,19 +53,19 @@ func ListFileNames(ctx context.Context, env Env, location, prefix string) (names
 	return names, err
 }
 
-// ListNodeFileNames is like ListFileNames, but lists one node's backups and change files. name is the node's series; if it is
+// ListNodeFileNames is like ListFileNames, but lists one node's backups and change files. nodeSeries is the node's series; if it is
 // empty, all files are listed. Change files from before the given time may be omitted, because listing them in a bucket would
 // take too long.
-func ListNodeFileNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
-	if name == "" {
+func ListNodeFileNames(ctx context.Context, env Env, location, nodeSeries string, since time.Time) ([]string, error) {
+	if nodeSeries == "" {
 		return ListFileNames(ctx, env, location, "")
 	}
-	names, err := ListFileNames(ctx, env, location, name+"-")
+	names, err := ListFileNames(ctx, env, location, nodeSeries+"-")
 	if err != nil {
 		return names, err
 	}
 
-	prefix := series{name: name}.changesPrefix()
+	prefix := series{name: nodeSeries}.changesPrefix()
 	changes, err := listAtStartup(ctx, env, location, prefix, prefix+since.Add(-listMargin).UTC().Format(timeLayout))
 	for _, f := range changes {
 		names = append(names, f.Name)
@@ -96,17 +96,17 @@ type FileWithRaftIndex struct {
 	Last       uint64
 }
 
-// FilesForRollbackCheck returns the registry files among names that could indicate a rollback. Such a file is on the last run's
-// timeline, and is dated at a time that runs.IsExpectedBackupTime rejects.
-func FilesForRollbackCheck(names []string, runs *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
-	own := runs.Last().Timeline
+// FilesForRollbackCheck returns the registry files among fileNames that could indicate a rollback. Such a file is on the last run's
+// timeline, and is dated at a time that uptime.IsExpectedBackupTime rejects.
+func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
+	own := uptime.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
-		if own != "" && timeline == own && !runs.IsExpectedBackupTime(made) {
+		if own != "" && timeline == own && !uptime.IsExpectedBackupTime(made) {
 			found = append(found, FileWithRaftIndex{f.Name, strings.TrimPrefix(series, SeriesOwner(series)+"-"), index})
 		}
 	}
 
-	files := FilesFromNames(names...)
+	files := FilesFromNames(fileNames...)
 	for _, b := range parseBackups(files) {
 		add(b.File, b.Series, b.Timeline, b.Time, b.Index)
 	}
@@ -117,13 +117,13 @@ func FilesForRollbackCheck(names []string, runs *lastbackup.UptimeHistory) (foun
 }
 
 // FindUnrecordedBackup looks for a backup that is newer than the last one that a connector has recorded, which indicates a
-// rollback. It searches names and runs.RollbackEvidenceFile. It ignores backups dated in the future, or at a time that
-// runs.IsExpectedBackupTime accepts. For a connector, a run's Position is the Unix time of the last recorded backup.
-func FindUnrecordedBackup(names []string, runs *lastbackup.UptimeHistory) (_ Backup, found bool) {
-	last := runs.Last()
-	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(names...), File{Name: runs.RollbackEvidenceFile()}))) {
+// rollback. It searches fileNames and uptime.RollbackEvidenceFile. It ignores backups dated in the future, or at a time that
+// uptime.IsExpectedBackupTime accepts. For a connector, a run's Position is the Unix time of the last recorded backup.
+func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) (_ Backup, found bool) {
+	last := uptime.Last()
+	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(fileNames...), File{Name: uptime.RollbackEvidenceFile()}))) {
 		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
-		if isLater && !runs.IsExpectedBackupTime(b.Time) && !lastbackup.IsInFuture(b.Time, time.Now()) {
+		if isLater && !uptime.IsExpectedBackupTime(b.Time) && !lastbackup.IsInFuture(b.Time, time.Now()) {
 			return b, true
 		}
 	}

@@ -66,8 +66,8 @@ type File struct {
 }
 
 // EmbeddedFiles returns the File that is embedded in each Backup, ChangeFile or JournalChangeFile.
-func EmbeddedFiles[T interface{ file() File }](described []T) (files []File) {
-	for _, d := range described {
+func EmbeddedFiles[T interface{ file() File }](items []T) (files []File) {
+	for _, d := range items {
 		files = append(files, d.file())
 	}
 	return files
@@ -77,8 +77,8 @@ func (f File) file() File { return f }
 
 // WithSubstitutes returns a copy of f with a list of substitutes: files that a restore could use instead of f. While a substitute
 // is readable, a failing download of f may be abandoned early, with an error for which IsAbandonedRead is true.
-func (f File) WithSubstitutes(others []File) File {
-	f.substitutes = others
+func (f File) WithSubstitutes(substitutes []File) File {
+	f.substitutes = substitutes
 	return f
 }
 

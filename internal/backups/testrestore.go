@@ -52,16 +52,16 @@ type RegistryTestRestoreMetrics struct {
 }
 
 // Run prepares the scratch directory, calls restore with its path, and reports the result. If restore fails, Run empties the
-// directory. data is the production server's data directory, or empty.
-func (r *TestRestore) Run(ctx context.Context, data string, restore restoreFunc) error {
+// directory. productionDataDir may be empty.
+func (r *TestRestore) Run(ctx context.Context, productionDataDir string, restore restoreFunc) error {
 	if r.free == nil {
 		r.free = vfsutil.FreeSpace
 	}
 	if r.Unattended {
-		return r.runUnattended(ctx, data, restore)
+		return r.runUnattended(ctx, productionDataDir, restore)
 	}
 
-	dir, err := r.scratchPath(data)
+	dir, err := r.scratchPath(productionDataDir)
 	if err == nil {
 		err = makeEmptyDir(dir)
 	}

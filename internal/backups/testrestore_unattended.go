@@ -122,21 +122,21 @@ func gaugeOf(value bool) int {
 
 // WriteMetrics writes the outcome of the whole command to --metrics-file, and returns the error that it was given. It writes
 // nothing if the test restore was interrupted.
-func (r *TestRestore) WriteMetrics(ctx context.Context, server string, outcome error) error {
+func (r *TestRestore) WriteMetrics(ctx context.Context, serverName string, restoreErr error) error {
 	if r.MetricsFile == "" || !r.Unattended || ctx.Err() != nil {
-		return outcome
+		return restoreErr
 	}
 
-	text := fmt.Appendf(nil, metricsText, server, gaugeOf(outcome == nil), r.Now().Unix())
+	text := fmt.Appendf(nil, metricsText, serverName, gaugeOf(restoreErr == nil), r.Now().Unix())
 	if found := r.registry; found != nil {
-		text = fmt.Appendf(text, registryMetricsText, server, gaugeOf(found.KeyChecked), found.RecoveryPoint.Unix(), found.OmittedWrites)
+		text = fmt.Appendf(text, registryMetricsText, serverName, gaugeOf(found.KeyChecked), found.RecoveryPoint.Unix(), found.OmittedWrites)
 	}
 	err := durable.Replace(r.MetricsFile, text, 0o644)
 	if err == nil {
 		err = os.Chmod(r.MetricsFile, 0o644) // override the umask: the exporter runs as another user
 	}
 	if err != nil {
-		return errors.Join(outcome, fmt.Errorf("--metrics-file: %w", err))
+		return errors.Join(restoreErr, fmt.Errorf("--metrics-file: %w", err))
 	}
-	return outcome
+	return restoreErr
 }

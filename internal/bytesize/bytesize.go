@@ -7,8 +7,8 @@ import (
 	"github.com/docker/go-units"
 )
 
-// Format returns n bytes as text, with a unit and at most one decimal place.
-func Format(n int64) string {
-	text := units.CustomSize("%.1f %s", float64(n), 1024, []string{"bytes", "KiB", "MiB", "GiB", "TiB"})
+// Format returns byteCount as text, with a unit and at most one decimal place.
+func Format(byteCount int64) string {
+	text := units.CustomSize("%.1f %s", float64(byteCount), 1024, []string{"bytes", "KiB", "MiB", "GiB", "TiB"})
 	return strings.Replace(text, ".0 ", " ", 1)
 }

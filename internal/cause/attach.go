@@ -32,12 +32,12 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return AssignToErrorsAsTarget(w.cause, target) }
 
-// AssignToErrorsAsTarget helps an error type that stores a cause to implement its own As method. The first argument is the stored
-// cause, and may be nil. Only this package's lookups can find that cause: errors.As with any other target does not.
-func AssignToErrorsAsTarget(held error, target any) bool {
+// AssignToErrorsAsTarget helps an error type that stores a cause to implement its own As method. storedCause
+// may be nil. Only this package's lookups can find that cause: errors.As with any other target does not.
+func AssignToErrorsAsTarget(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:
-		return errors.As(held, target)
+		return errors.As(storedCause, target)
 	}
 	return false
 }

@@ -28,11 +28,11 @@ const HeaderName = "Dcann-Cause"
 const statusPrefix = "status-"
 
 // FromHTTPStatus returns the cause for an HTTP status code. It returns the zero Cause unless the status is a redirect or an error.
-func FromHTTPStatus(code int) Cause {
-	if code < 300 || code > 599 {
+func FromHTTPStatus(status int) Cause {
+	if status < 300 || status > 599 {
 		return ""
 	}
-	return Cause(statusPrefix + strconv.Itoa(code))
+	return Cause(statusPrefix + strconv.Itoa(status))
 }
 
 // IsHTTPStatus reports whether c is a result of FromHTTPStatus.

@@ -7,13 +7,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// SuccessorExpiry returns the expiry time of a successor that starts at now. If life is 0, the successor expires when the old
-// grant would have, and ok is false if that time has passed. All times are in seconds.
-func SuccessorExpiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
-	if life > 0 {
-		return now + life, true
+// SuccessorExpiry returns the expiry time of a successor that starts at nowUnix. If lifeSeconds is 0, the successor expires when
+// the old grant would have, and ok is false if that time has passed. All times are in seconds.
+func SuccessorExpiry(old *grant.Content, nowUnix, lifeSeconds int64) (expiry int64, ok bool) {
+	if lifeSeconds > 0 {
+		return nowUnix + lifeSeconds, true
 	}
-	return min(now+old.Exp-old.Iat, old.Exp), old.Exp > now
+	return min(nowUnix+old.Exp-old.Iat, old.Exp), old.Exp > nowUnix
 }
 
 // Successor is a grant that declares that it replaces another.
@@ -35,13 +35,14 @@ const (
 	Stop    ReplacementStep = "stop"    // another device made a conflicting change: revoke the old grant, unless it has ended
 )
 
-// NextReplacementStep returns the next step in replacing a grant with a successor whose content is want. The "end" argument is
+// NextReplacementStep returns the next step in replacing a grant with a successor whose content is wantedGrant. endingReceipt is
 // the old grant's ending receipt, or nil. The "successors" argument lists those that already exist, from an interrupted attempt
 // or another device. After Done or Stop, revoke the grants that SuccessorsToRevoke returns.
-func NextReplacementStep(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (ReplacementStep, grant.Name) {
-	if end != nil {
-		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {
-			return Done, end.Successor
+func NextReplacementStep(endingReceipt *grant.ReceiptContent, wantedGrant *grant.Content,
+	successors []Successor) (ReplacementStep, grant.Name) {
+	if endingReceipt != nil {
+		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == endingReceipt.Successor && s.is(wantedGrant) }) {
+			return Done, endingReceipt.Successor
 		}
 		return Stop, ""
 	}
@@ -50,7 +51,7 @@ func NextReplacementStep(end *grant.ReceiptContent, want *grant.Content, success
 		return Stop, ""
 	}
 	for _, s := range successors {
-		if s.is(want) && (s.Status == vault.Live || s.Status == string(grant.Replaced)) {
+		if s.is(wantedGrant) && (s.Status == vault.Live || s.Status == string(grant.Replaced)) {
 			return Replace, s.Name
 		}
 	}
@@ -68,10 +69,10 @@ func (s Successor) is(want *grant.Content) bool {
 
 // SuccessorsToRevoke returns all successors except the one named in the old grant's ending receipt. The caller must revoke them
 // and their own successors, or they would still allow access. The result is nil if the old grant has not ended.
-func SuccessorsToRevoke(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
+func SuccessorsToRevoke(endingReceipt *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !IsFinalStatus(s.Status) || s.Status == string(grant.Replaced)
-		if end != nil && s.Name != end.Successor && mayLiveOn {
+		if endingReceipt != nil && s.Name != endingReceipt.Successor && mayLiveOn {
 			names = append(names, s.Name)
 		}
 	}

@@ -68,8 +68,8 @@ func (s Sheet) line() string {
 	return formatPrefix + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
 
-// Text returns the printable sheet. The "recovery" argument is the command to print on it. Each note is printed as a # comment.
-func (s Sheet) Text(recovery string, notes ...string) (string, error) {
+// Text returns the printable sheet. recoveryCommand is the command to print on it. Each note is printed as a # comment.
+func (s Sheet) Text(recoveryCommand string, notes ...string) (string, error) {
 	code, err := qr.Encode(s.line(), qr.M)
 	if err != nil {
 		return "", err
@@ -79,7 +79,7 @@ func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 # The recovery sheet of your data passport. Keep it on paper, in a safe place.
 # Whoever has it can take your passport. Nobody can give it back to you.
 # If your device is lost or stolen, type at once:  %s
-`, formatPrefix, recovery)
+`, formatPrefix, recoveryCommand)
 	for _, note := range notes {
 		fmt.Fprintf(&b, "# %s\n", note)
 	}
@@ -212,10 +212,10 @@ func completeWord(typed string) string {
 
 // Key returns the sheet's private key if its public key is one of the given keys. Otherwise Key tries every BIP-39 word in each
 // position, so that the error can name the wrong word. The error's kind is Invalid.
-func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
+func (s Sheet) Key(passportKeys []jws.Multikey) (jws.PrivateKey, error) {
 	fits := func(words []string) bool {
 		key, err := keyOf(words)
-		return err == nil && slices.Contains(among, key.Public().Multikey())
+		return err == nil && slices.Contains(passportKeys, key.Public().Multikey())
 	}
 	if fits(s.Words) {
 		return keyOf(s.Words)

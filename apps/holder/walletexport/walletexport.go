@@ -36,7 +36,7 @@ const (
 
 // Export packs a wallet directory into an archive, and returns the archive and the number of files. It omits the resolver's
 // cache.
-func Export(dir wallet.Dir) (archive []byte, files int, err error) {
+func Export(dir wallet.Dir) (archive []byte, fileCount int, err error) {
 	var out bytes.Buffer
 	packed := gzip.NewWriter(&out)
 	w := tar.NewWriter(packed)
@@ -75,9 +75,9 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 				walletdir.Path(dir, name))
 		}
 
-		files++
+		fileCount++
 		size += int(min(info.Size(), MaxBytes))
-		if files > maxExportFiles || size >= MaxBytes {
+		if fileCount > maxExportFiles || size >= MaxBytes {
 			return errTooLarge
 		}
 
@@ -88,13 +88,13 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		return add(name, content)
 	})
 
-	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && files == 0 {
+	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && fileCount == 0 {
 		return nil, 0, advice.DirectoryEmpty.Wrap(invalid("the wallet directory %s is empty", dir))
 	}
 	if err := errors.Join(err, w.Close(), packed.Close()); err != nil {
 		return nil, 0, err
 	}
-	return out.Bytes(), files, nil
+	return out.Bytes(), fileCount, nil
 }
 
 var errTooLarge = invalid("the wallet is too large: expected at most %d files, of less than %d MiB in all", maxExportFiles,
@@ -112,9 +112,9 @@ func CheckEmpty(dir wallet.Dir) error {
 	return err
 }
 
-// CheckHeader returns an error unless start, the first few kilobytes of a file, looks like the beginning of an export.
-func CheckHeader(start []byte) error {
-	if packed, err := gzip.NewReader(bytes.NewReader(start)); err == nil {
+// CheckHeader returns an error unless fileStart, the first few kilobytes of a file, looks like the beginning of an export.
+func CheckHeader(fileStart []byte) error {
+	if packed, err := gzip.NewReader(bytes.NewReader(fileStart)); err == nil {
 		if h, err := tar.NewReader(packed).Next(); err == nil && h.Name == markerFile {
 			return nil
 		}
@@ -123,7 +123,7 @@ func CheckHeader(start []byte) error {
 }
 
 // Import creates a wallet directory from an export. dir must be missing or empty. A failed Import leaves dir unchanged.
-func Import(dir wallet.Dir, archive []byte) (files int, err error) {
+func Import(dir wallet.Dir, archive []byte) (fileCount int, err error) {
 	if err := CheckEmpty(dir); err != nil {
 		return 0, err
 	}
@@ -145,7 +145,7 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	}
 	defer os.RemoveAll(staged)
 
-	if files, err = unpack(archive, staged); err != nil {
+	if fileCount, err = unpack(archive, staged); err != nil {
 		return 0, err
 	}
 	if _, err := walletdir.ReadOwner(wallet.Dir(staged)); err != nil {
@@ -155,7 +155,7 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	if err := hostfs.RemoveEmptyDir(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless the directory is still empty
 		return 0, advice.DirectoryInUse.Wrap(err)
 	}
-	return files, durable.Rename(staged, target)
+	return fileCount, durable.Rename(staged, target)
 }
 
 func unpack(archive []byte, into string) (files int, err error) {

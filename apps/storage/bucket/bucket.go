@@ -52,10 +52,10 @@ func newStore(bucket, prefix, tempDir string) *Store {
 	return s
 }
 
-// Open connects to the bucket at location, which is s3://bucket or s3://bucket/prefix, and checks that it exists. The credentials
+// Open connects to the bucket at s3URL, which is s3://bucket or s3://bucket/prefix, and checks that it exists. The credentials
 // must allow ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
-func Open(ctx context.Context, location string, o Options) (*Store, error) {
-	bucket, prefix, err := s3.ParseLocation(location)
+func Open(ctx context.Context, s3URL string, o Options) (*Store, error) {
+	bucket, prefix, err := s3.ParseLocation(s3URL)
 	if err != nil {
 		return nil, asStorageError(err)
 	}

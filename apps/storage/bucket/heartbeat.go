@@ -29,20 +29,20 @@ func (s *Store) ReadHeartbeat(ctx context.Context, owner string) (string, error)
 }
 
 // WriteHeartbeat implements storage.HeartbeatStore.
-func (s *Store) WriteHeartbeat(ctx context.Context, owner, text string) error {
-	return s.put(ctx, heartbeatPrefix+owner, strings.NewReader(text))
+func (s *Store) WriteHeartbeat(ctx context.Context, owner, heartbeat string) error {
+	return s.put(ctx, heartbeatPrefix+owner, strings.NewReader(heartbeat))
 }
 
 // PruneHeartbeat removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first failure.
 // It needs the ListBucketVersions and DeleteObjectVersion permissions. Several gates may call it while they write heartbeats.
-func (s *Store) PruneHeartbeat(ctx context.Context, owner string) (removed int, _ error) {
+func (s *Store) PruneHeartbeat(ctx context.Context, owner string) (removedVersions int, _ error) {
 	name := heartbeatPrefix + owner
 	key := path.Join(s.prefix, name)
 	options := minio.ListObjectsOptions{Prefix: key, WithVersions: true, MaxKeys: maxPruned + 1}
 
 	for version := range s.client.ListObjectsIter(ctx, s.bucket, options) {
 		if version.Err != nil {
-			return removed, wrapError("list the versions of", name, version.Err)
+			return removedVersions, wrapError("list the versions of", name, version.Err)
 		}
 
 		// While versioning is off or suspended, the current heartbeat always has the version ID "null", so that version must not
@@ -54,12 +54,12 @@ func (s *Store) PruneHeartbeat(ctx context.Context, owner string) (removed int, 
 
 		err := s.client.RemoveObject(ctx, s.bucket, key, minio.RemoveObjectOptions{VersionID: version.VersionID})
 		if err != nil {
-			return removed, wrapError("delete a version of", name, err)
+			return removedVersions, wrapError("delete a version of", name, err)
 		}
-		removed++
-		if removed == maxPruned {
+		removedVersions++
+		if removedVersions == maxPruned {
 			break
 		}
 	}
-	return removed, ctx.Err()
+	return removedVersions, ctx.Err()
 }

@@ -16,13 +16,13 @@ import (
 // NewBlobName returns a random, valid blob name.
 func NewBlobName() string { return strings.ToLower(rand.Text())[:26] }
 
-// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. The part argument is the store's chunk size in bytes.
-func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, part int) {
-	content := make([]byte, 2*part+3)
+// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. chunkBytes is the store's chunk size.
+func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, chunkBytes int) {
+	content := make([]byte, 2*chunkBytes+3)
 	rand.Read(content)
 
 	t.Run("round trip", func(t *testing.T) {
-		for _, size := range []int{0, 1, 1000, part / 8, part, len(content)} {
+		for _, size := range []int{0, 1, 1000, chunkBytes / 8, chunkBytes, len(content)} {
 			roundTrip(t, blobs, content[:size])
 		}
 	})
@@ -31,7 +31,7 @@ func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, part int) {
 		// A truncated request body ends with ErrUnexpectedEOF. io.ReadFull returns the same error for a short final read, so a
 		// store could mistake it for a normal end.
 		for _, cause := range []error{errRefused, io.ErrUnexpectedEOF} {
-			for _, size := range []int{0, 1000, part + 1000} {
+			for _, size := range []int{0, 1000, chunkBytes + 1000} {
 				name := NewBlobName()
 				err := blobs.Put(t.Context(), name, io.MultiReader(bytes.NewReader(content[:size]), iotest.ErrReader(cause)))
 				if !errors.Is(err, cause) {

@@ -10,11 +10,11 @@ import (
 
 // UseRestrictedS3Credentials gets temporary credentials from the test's MinIO server, and sets them in the environment. The
 // credentials are restricted by the given comma-separated IAM policy statements.
-func UseRestrictedS3Credentials(t testing.TB, endpoint, statements string) {
+func UseRestrictedS3Credentials(t testing.TB, endpoint, policyStatements string) {
 	t.Helper()
 	role, err := credentials.NewSTSAssumeRole(endpoint, credentials.STSAssumeRoleOptions{
 		AccessKey: "gate", SecretKey: Password,
-		Policy: `{"Version":"2012-10-17","Statement":[` + statements + `]}`,
+		Policy: `{"Version":"2012-10-17","Statement":[` + policyStatements + `]}`,
 	})
 	Must(t, err)
 	keys, err := role.GetWithContext(nil)

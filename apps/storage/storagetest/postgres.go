@@ -21,7 +21,7 @@ import (
 
 // StartPostgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the returned function creates an empty
 // database and returns its URL.
-func StartPostgres(t testing.TB) (database func(testing.TB) string) {
+func StartPostgres(t testing.TB) (createDatabase func(testing.TB) string) {
 	t.Helper()
 	s := newPrimary(t)
 	return func(t testing.TB) string {
@@ -31,12 +31,12 @@ func StartPostgres(t testing.TB) (database func(testing.TB) string) {
 	}
 }
 
-// CopyDatabase copies one database into another, empty one, with pg_dump and psql. The "from" and "to" arguments are their URLs.
-func CopyDatabase(t testing.TB, from, to string) {
+// CopyDatabase copies one database into another, empty one, with pg_dump and psql.
+func CopyDatabase(t testing.TB, sourceURL, targetURL string) {
 	t.Helper()
 	client := newServer(t) // never started; used only to run the client programs
-	client.run(t, "pg_dump", "--no-sync", "--file", "dump", from)
-	client.run(t, "psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--file", "dump", to)
+	client.run(t, "pg_dump", "--no-sync", "--file", "dump", sourceURL)
+	client.run(t, "psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--file", "dump", targetURL)
 }
 
 // PostgresServer is a PostgreSQL server on loopback.
@@ -165,9 +165,9 @@ func (p *PrimaryAndStandby) Failover(t testing.TB) {
 }
 
 // PgBouncer starts PgBouncer in transaction mode in front of the database at the given URL, and returns the pooler's URL.
-func PgBouncer(t testing.TB, database string) (url string) {
+func PgBouncer(t testing.TB, databaseURL string) (poolerURL string) {
 	t.Helper()
-	server, err := pgx.ParseConfig(database)
+	server, err := pgx.ParseConfig(databaseURL)
 	Must(t, err)
 	target := fmt.Sprintf("gate = host=%s port=%d dbname=%s", server.Host, server.Port, server.Database)
 
@@ -188,10 +188,10 @@ server_login_retry = 0
 
 	cmd := exec.Command(testkit.ToolPath(t, "pgbouncer"), "ini")
 	cmd.Dir = dir
-	url = postgresURL("gate", port)
+	poolerURL = postgresURL("gate", port)
 	Must(t, dropRoot(cmd))
-	start(t, cmd, os.Kill, func(ctx context.Context) error { return ExecSQL(ctx, url, "select 1") })
-	return url
+	start(t, cmd, os.Kill, func(ctx context.Context) error { return ExecSQL(ctx, poolerURL, "select 1") })
+	return poolerURL
 }
 
 // SetPostgresParameter changes a configuration parameter of a running PostgreSQL server, and waits until it takes effect.

@@ -15,7 +15,7 @@ import (
 
 // StartNginxProxy runs nginx for the rest of the test, and returns the path of its error log. The directives go in the http
 // block, and must make nginx listen on the given address.
-func StartNginxProxy(t testing.TB, address, directives string) (log string) {
+func StartNginxProxy(t testing.TB, listenAddress, directives string) (errorLogPath string) {
 	t.Helper()
 	program := testkit.ToolPath(t, "nginx")
 	dir := t.TempDir()
@@ -25,7 +25,7 @@ func StartNginxProxy(t testing.TB, address, directives string) (log string) {
 		`+directives+"\n}"), 0o600))
 
 	start(t, exec.Command(program, "-p", dir, "-e", "errors", "-c", "nginx.conf"), os.Kill, func(ctx context.Context) error {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", listenAddress)
 		if err != nil {
 			return err
 		}

@@ -17,15 +17,15 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// RunRowsConformanceTests runs the conformance tests for storage.Rows. The open function must return two handles to one empty
+// RunRowsConformanceTests runs the conformance tests for storage.Rows. openTwoHandles must return two handles to one empty
 // store, to simulate two gates. For a store that cannot be shared, it returns the same handle twice.
-func RunRowsConformanceTests(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
+func RunRowsConformanceTests(t *testing.T, openTwoHandles func(*testing.T) (a, b storage.Rows)) {
 	for name, test := range map[string]func(*testing.T, storage.Rows, storage.Rows){
 		"agrees with a map": agreesWithMap, "limits": limits, "long scan": longScan, "lock": lock,
 		"panic": survivesPanic, "snapshot": snapshot, "ended context": endedContext,
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, b := open(t)
+			a, b := openTwoHandles(t)
 			test(t, a, b)
 		})
 	}

@@ -87,7 +87,7 @@ func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 
 // StartSolidServer starts the Community Solid Server on loopback for the rest of the test, with file-based storage. It returns
 // the URL of the root container, which anybody may write to.
-func StartSolidServer(t testing.TB) (base string) {
+func StartSolidServer(t testing.TB) (baseURL string) {
 	t.Helper()
 	const program = "apps/storage/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
 	root := proc.Output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}"))
@@ -101,16 +101,16 @@ func StartSolidServer(t testing.TB) (base string) {
 	socket := filepath.Join(sharedDir(t), "s")
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	Must(t, err)
-	base = "http://" + front.Addr().String() + "/"
+	baseURL = "http://" + front.Addr().String() + "/"
 	forward(t, front, socket)
 
-	cmd := exec.Command(testkit.ToolPath(t, "node"), server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
+	cmd := exec.Command(testkit.ToolPath(t, "node"), server, "--socket", socket, "--baseUrl", baseURL, "--loggingLevel", "warn",
 		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
 	cmd.Dir = filepath.Dir(socket)
 	proc.Start(t, cmd)
 	// On a busy machine, the server needs longer to start than the timeout of Process.Await allows.
-	testkit.RetryUntilOKWithin(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, base)(t.Context()) })
-	return base
+	testkit.RetryUntilOKWithin(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, baseURL)(t.Context()) })
+	return baseURL
 }
 
 // forward proxies each connection that front accepts to a Unix socket, until either side closes it.

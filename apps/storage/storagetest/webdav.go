@@ -21,7 +21,7 @@ import (
 // returns the URL of an empty root collection, which anybody may write to.
 
 // StartNginxWebDAV starts nginx with its dav and dav_ext modules.
-func StartNginxWebDAV(t testing.TB) (base string) {
+func StartNginxWebDAV(t testing.TB) (baseURL string) {
 	t.Helper()
 	const module = "/usr/lib/nginx/modules/ngx_http_dav_ext_module.so"
 	d := newDAV(t, module)
@@ -29,7 +29,7 @@ func StartNginxWebDAV(t testing.TB) (base string) {
 }
 
 // StartApacheWebDAV starts Apache with mod_dav. It serves .gz files with the header Content-Encoding: gzip.
-func StartApacheWebDAV(t testing.TB) (base string) {
+func StartApacheWebDAV(t testing.TB) (baseURL string) {
 	t.Helper()
 	const modules = "/usr/lib/apache2/modules/"
 	d := newDAV(t, modules+"mod_dav_fs.so")
@@ -54,7 +54,7 @@ func StartApacheWebDAV(t testing.TB) (base string) {
 }
 
 // StartSabreWebDAV starts sabre/dav under PHP-FPM, behind an nginx that does not buffer request bodies.
-func StartSabreWebDAV(t testing.TB) (base string) {
+func StartSabreWebDAV(t testing.TB) (baseURL string) {
 	t.Helper()
 	const library = "/usr/share/php/Sabre/autoload.php"
 	d := newDAV(t, library)
@@ -84,7 +84,7 @@ func StartSabreWebDAV(t testing.TB) (base string) {
 }
 
 // StartRcloneWebDAV starts "rclone serve webdav" with case-insensitive file names, as on macOS and Windows.
-func StartRcloneWebDAV(t testing.TB) (base string) {
+func StartRcloneWebDAV(t testing.TB) (baseURL string) {
 	t.Helper()
 	d := newDAV(t)
 	return d.serve("rclone", "serve", "webdav", "files", "--addr", d.address, "--config", d.file("rclone.conf", ""),

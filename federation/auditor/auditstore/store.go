@@ -50,8 +50,8 @@ type Store struct {
 }
 
 // New returns a Store for the directory dir. It does no I/O.
-func New(on vfs.FS, dir string, budget *MemoryBudget) *Store {
-	return &Store{db: newDatabase(on, dir, budget)}
+func New(fileSystem vfs.FS, dir string, budget *MemoryBudget) *Store {
+	return &Store{db: newDatabase(fileSystem, dir, budget)}
 }
 
 // Open opens or creates the store, and reads its head. It is safe to call more than once.

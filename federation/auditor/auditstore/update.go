@@ -48,10 +48,10 @@ func (s *Store) BeginUpdate(keys []merkle.Key) (*Update, error) {
 
 // Edit implements audit.Subjects. The key must be one of those passed to BeginUpdate. Setting the Opening to zero deletes the
 // subject.
-func (u *Update) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) {
-	r := u.rows.row(k)
+func (u *Update) Edit(subject merkle.Key) (*merkle.Opening, *audit.SubjectState) {
+	r := u.rows.row(subject)
 	r.changed = true
-	u.edited = append(u.edited, k)
+	u.edited = append(u.edited, subject)
 	return &r.opening, &r.note
 }
 
@@ -86,8 +86,8 @@ func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
 	return u.batch.Set(key, hash[:], nil)
 }
 
-// Commit writes u, the new head, and the log's new tile hashes (pieces) in one batch. It does not wait for the disk.
-func (s *Store) Commit(u *Update, head Head, pieces []merkle.TileSegment) (err error) {
+// Commit writes u, the new head, and the log's new tile hashes in one batch. It does not wait for the disk.
+func (s *Store) Commit(u *Update, head Head, newTileHashes []merkle.TileSegment) (err error) {
 	head.mapRoot, err = u.Root()
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (s *Store) Commit(u *Update, head Head, pieces []merkle.TileSegment) (err e
 	if err := s.db.wait(); err != nil {
 		return err
 	}
-	if err := s.putTiles(u.batch, pieces); err != nil {
+	if err := s.putTiles(u.batch, newTileHashes); err != nil {
 		return err
 	}
 

@@ -44,15 +44,17 @@ type Timestamp struct {
 }
 
 // Open reads the record in a data directory. A missing or damaged file is treated as "no backup", which raises an alert.
-func Open(data string) *Timestamp { return open(filepath.Join(data, "last-backup")) }
+func Open(dataDir string) *Timestamp { return open(filepath.Join(dataDir, "last-backup")) }
 
 // OpenChangeFileTimestamp is like Open, but reads the time of a registry's last change file.
-func OpenChangeFileTimestamp(data string) *Timestamp {
-	return open(filepath.Join(data, "last-changes"))
+func OpenChangeFileTimestamp(dataDir string) *Timestamp {
+	return open(filepath.Join(dataDir, "last-changes"))
 }
 
 // OpenJournalTimestamp is like Open, but reads the time at which a gate's revocation journal was last backed up.
-func OpenJournalTimestamp(data string) *Timestamp { return open(filepath.Join(data, "last-journal")) }
+func OpenJournalTimestamp(dataDir string) *Timestamp {
+	return open(filepath.Join(dataDir, "last-journal"))
+}
 
 func open(path string) *Timestamp {
 	r := &Timestamp{path: path}

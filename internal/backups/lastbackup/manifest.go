@@ -36,7 +36,9 @@ type Manifest struct {
 }
 
 // OpenManifest returns the manifest in a data directory. It does no I/O.
-func OpenManifest(data string) *Manifest { return &Manifest{path: filepath.Join(data, "backup-files")} }
+func OpenManifest(dataDir string) *Manifest {
+	return &Manifest{path: filepath.Join(dataDir, "backup-files")}
+}
 
 // Add appends an entry and syncs it to disk. The name must not contain whitespace.
 func (m *Manifest) Add(name string, size uint64) error {

@@ -20,9 +20,9 @@ func (p *Prompt) Interactive() bool { return !p.Session.Yes && p.Session.Interac
 // CanConfirm reports whether a prompt can be answered, either at a terminal or by --yes.
 func (p *Prompt) CanConfirm() bool { return p.Session.Yes || p.Interactive() }
 
-// Confirm prints lines and asks a yes/no question. It returns a usage error if there is neither a terminal nor --yes.
-func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (bool, error) {
-	for _, line := range lines {
+// Confirm prints summaryLines and asks a yes/no question. It returns a usage error if there is neither a terminal nor --yes.
+func (p *Prompt) Confirm(ctx context.Context, summaryLines []string, question string) (bool, error) {
+	for _, line := range summaryLines {
 		p.Session.Say("%s", line)
 	}
 	switch {
@@ -35,8 +35,8 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 }
 
 // RequireConfirmation is like Confirm, but returns walletdir.ErrPromptDeclined if the user answers no.
-func (p *Prompt) RequireConfirmation(ctx context.Context, lines []string, question string) error {
-	yes, err := p.Confirm(ctx, lines, question)
+func (p *Prompt) RequireConfirmation(ctx context.Context, summaryLines []string, question string) error {
+	yes, err := p.Confirm(ctx, summaryLines, question)
 	if err == nil && !yes {
 		return walletdir.ErrPromptDeclined
 	}
@@ -44,12 +44,12 @@ func (p *Prompt) RequireConfirmation(ctx context.Context, lines []string, questi
 }
 
 // ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrPromptDeclined if the
-// user answers no. With neither a terminal nor --yes, it returns a usage error that says "nothing was" followed by done, a
-// participle such as "signed".
-func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
+// user answers no. With neither a terminal nor --yes, it returns a usage error that says "nothing was" followed by pastTenseVerb,
+// such as "signed".
+func (p *Prompt) ConfirmLoss(ctx context.Context, pastTenseVerb string) error {
 	if !p.CanConfirm() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+
-			"to confirm it, add --yes", done)
+			"to confirm it, add --yes", pastTenseVerb)
 	}
 	return p.ConfirmIfInteractive(ctx)
 }

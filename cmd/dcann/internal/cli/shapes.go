@@ -35,8 +35,8 @@ func (m *MonthFlag) String() string { return string(*m) }
 
 func (*MonthFlag) Type() string { return "month" }
 
-func (m *MonthFlag) Set(typed string) error {
-	month, err := input.ParseMonth(typed)
+func (m *MonthFlag) Set(value string) error {
+	month, err := input.ParseMonth(value)
 	*m = MonthFlag(month)
 	return err
 }
@@ -47,22 +47,22 @@ type ShapeFlags struct {
 	since MonthFlag
 }
 
-// AddTo registers the flags. usage is the help text of --shape.
-func (f *ShapeFlags) AddTo(to *pflag.FlagSet, usage string) {
-	to.StringSliceVar(&f.typed, "shape", nil, usage)
-	to.Var(&f.since, "since", "with --shape: limit to records from this month on, such as 2026-01 (default: all)")
+// AddTo registers the flags. shapeFlagHelp is the help text of --shape.
+func (f *ShapeFlags) AddTo(flags *pflag.FlagSet, shapeFlagHelp string) {
+	flags.StringSliceVar(&f.typed, "shape", nil, shapeFlagHelp)
+	flags.Var(&f.since, "since", "with --shape: limit to records from this month on, such as 2026-01 (default: all)")
 }
 
 // Read validates the flags, and returns the shapes' names, their classes and the month of --since. Any error is a usage error.
-func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
+func (f *ShapeFlags) Read() (shapeNames, classes []string, sinceMonth string, _ error) {
 	dated := false
 	for _, typed := range f.typed {
 		s, err := ParseShape(typed)
 		if err != nil {
 			return nil, nil, "", err
 		}
-		if !slices.Contains(names, s.Name) {
-			names = append(names, s.Name)
+		if !slices.Contains(shapeNames, s.Name) {
+			shapeNames = append(shapeNames, s.Name)
 			classes = append(classes, s.Class)
 			dated = dated || s.Dated
 		}
@@ -71,5 +71,5 @@ func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 	if f.since != "" && !dated {
 		return nil, nil, "", errtag.Usagef("--since needs --shape with a record type that has dates, such as purchase")
 	}
-	return names, classes, string(f.since), nil
+	return shapeNames, classes, string(f.since), nil
 }

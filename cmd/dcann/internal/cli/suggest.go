@@ -17,14 +17,14 @@ func noCommand(c *cobra.Command, words []string) error {
 	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], SuggestCommand(c, words))
 }
 
-// SuggestCommand returns an error message suffix that suggests commands for the unknown name in words[0]. It first looks for that
+// SuggestCommand returns an error message suffix that suggests commands for the unknown name in args[0]. It first looks for that
 // exact name in c's subgroups, and then for a similar name among c's own subcommands.
-func SuggestCommand(c *cobra.Command, words []string) string {
-	if len(words) == 0 {
+func SuggestCommand(c *cobra.Command, args []string) string {
+	if len(args) == 0 {
 		return ""
 	}
 
-	word := words[0]
+	word := args[0]
 	var names, near []string
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() {

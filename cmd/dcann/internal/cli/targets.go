@@ -12,8 +12,8 @@ import (
 const OutputArgAnnotation = "target"
 
 // MarkLastArgAsOutput declares the last argument of c as an output path.
-func MarkLastArgAsOutput(c *cobra.Command, t program.OutputKind) {
-	annotate(c, OutputArgAnnotation, string(t))
+func MarkLastArgAsOutput(c *cobra.Command, kind program.OutputKind) {
+	annotate(c, OutputArgAnnotation, string(kind))
 }
 
 func annotate(c *cobra.Command, key, value string) {

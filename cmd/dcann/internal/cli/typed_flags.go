@@ -16,9 +16,9 @@ import (
 var harmless = []string{"timeout", "retry", "output"}
 
 // RejectIneffectiveFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a
-// single-valued flag that is given twice with different values. The last argument holds the global flags that c reads.
+// single-valued flag that is given twice with different values. usedGlobalFlags holds the global flags that c reads.
 // Environment variables are not checked, because they apply to many commands.
-func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
+func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, usedGlobalFlags *pflag.FlagSet) error {
 	if c.Annotations[EffectAnnotation] == "" { // c only prints help or completions
 		return nil
 	}
@@ -26,7 +26,7 @@ func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, read *pflag.Fl
 	earlier := map[string]string{}
 	return eachTyped(s, c, func(f *pflag.Flag, value string) error {
 		isGlobal := c.Root().PersistentFlags().Lookup(f.Name) == f
-		if isGlobal && read.Lookup(f.Name) == nil && !slices.Contains(harmless, f.Name) {
+		if isGlobal && usedGlobalFlags.Lookup(f.Name) == nil && !slices.Contains(harmless, f.Name) {
 			return errtag.Usagef("%s does not use --%s: leave it out. To set it for all commands that do, use %s",
 				c.CommandPath(), f.Name, program.EnvName(f.Name))
 		}

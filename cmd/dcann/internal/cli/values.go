@@ -22,13 +22,13 @@ var IdentityLinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMo
 
 var ErrNoWallet = errtag.Usagef("there is no wallet directory: name one with --wallet")
 
-// ExpandVocabularyTerms prefixes base to each vocabulary term that is not already a full URI. Flags accept the short form.
-func ExpandVocabularyTerms(base string, terms []string) []string {
+// ExpandVocabularyTerms prefixes baseURI to each vocabulary term that is not already a full URI. Flags accept the short form.
+func ExpandVocabularyTerms(baseURI string, terms []string) []string {
 	full := make([]string, len(terms))
 	for i, term := range terms {
 		full[i] = term
 		if !strings.Contains(term, ":") {
-			full[i] = base + term
+			full[i] = baseURI + term
 		}
 	}
 	return full

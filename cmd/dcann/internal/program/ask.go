@@ -16,8 +16,8 @@ import (
 func (s *Session) Interactive() bool { return isTerminal(s.Stdin) }
 
 // ReadStdin is like ReadText, but reads standard input. It returns early if ctx is cancelled.
-func (s *Session) ReadStdin(ctx context.Context, name string, limit int) ([]byte, error) {
-	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewReader(s.Stdin).ReadAll(name, limit)) })
+func (s *Session) ReadStdin(ctx context.Context, nameInErrors string, maxBytes int) ([]byte, error) {
+	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewReader(s.Stdin).ReadAll(nameInErrors, maxBytes)) })
 }
 
 // unlessDone runs the given function, and returns when that function finishes or ctx is done. A terminal read cannot be

@@ -12,22 +12,22 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// GateTransport returns the transport with which a passport or a company, named by the first argument, reaches a provider's gate.
+// GateTransport returns the transport with which caller, a passport or a company, reaches a provider's gate.
 // The provider chooses the gate's address, so that address must be public and use https. If both parties are in test countries,
-// http://localhost:PORT is allowed too. If private is true (--allow-private), any address is allowed.
-func (n *Network) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
-	t, err := n.VaultTransport(private)
-	testCountries := err == nil && own.Country().UserAssigned() && provider.Country().UserAssigned()
-	if testCountries && !private {
+// http://localhost:PORT is allowed too. If allowPrivate is true (--allow-private), any address is allowed.
+func (n *Network) GateTransport(caller, provider registry.ID, allowPrivate bool) (http.RoundTripper, error) {
+	t, err := n.VaultTransport(allowPrivate)
+	testCountries := err == nil && caller.Country().UserAssigned() && provider.Country().UserAssigned()
+	if testCountries && !allowPrivate {
 		return fetch.WithLocalhost(t), nil
 	}
 	return t, err
 }
 
 // VaultTransport is GateTransport without the exception for test countries.
-func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
+func (n *Network) VaultTransport(allowPrivate bool) (http.RoundTripper, error) {
 	next := n.PublicOnlyTransport
-	if private {
+	if allowPrivate {
 		next = n.Transport
 	}
 	t, err := next()

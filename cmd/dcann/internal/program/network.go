@@ -62,8 +62,8 @@ func (n *Network) Client() (*client.Client, error) { return n.ClientWithConsiste
 
 // ClientWithConsistency returns a new client for --registry that reads with the given consistency. An empty value selects the
 // registry's default.
-func (n *Network) ClientWithConsistency(how wire.Consistency) (*client.Client, error) {
-	return n.ClientWithOptions(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
+func (n *Network) ClientWithConsistency(consistency wire.Consistency) (*client.Client, error) {
+	return n.ClientWithOptions(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: consistency,
 		DescriptionAge: descriptionAge})
 }
 
@@ -72,9 +72,9 @@ func (n *Network) ClientWithOptions(o client.Options) (*client.Client, error) {
 	return n.ClientForURL(n.session.Registry, "--registry", o)
 }
 
-// ClientForURL is like ClientWithOptions, but connects to base, the value of the named flag. The client follows referrals to other
-// countries. Only a registry on this machine may refer it to a non-public or non-https address.
-func (n *Network) ClientForURL(base, flag string, o client.Options) (*client.Client, error) {
+// ClientForURL is like ClientWithOptions, but connects to baseURL, the value of the named flag. The client follows referrals to
+// other countries. Only a registry on this machine may refer it to a non-public or non-https address.
+func (n *Network) ClientForURL(baseURL, flagName string, o client.Options) (*client.Client, error) {
 	t, err := n.Transport()
 	if err != nil {
 		return nil, err
@@ -83,15 +83,15 @@ func (n *Network) ClientForURL(base, flag string, o client.Options) (*client.Cli
 	o.Transport = t
 	o.UserAgent = "dcann/" + n.session.Version
 	o.Abroad = t
-	if slices.ContainsFunc(strings.Split(base, ","), isRemote) {
+	if slices.ContainsFunc(strings.Split(baseURL, ","), isRemote) {
 		if o.Abroad, err = n.PublicOnlyTransport(); err != nil {
 			return nil, err
 		}
 	}
 
-	c, err := client.New(base, o)
+	c, err := client.New(baseURL, o)
 	if err != nil {
-		return nil, errtag.Usage(fmt.Errorf("%s: %w", flag, err))
+		return nil, errtag.Usage(fmt.Errorf("%s: %w", flagName, err))
 	}
 	return c, nil
 }

@@ -28,13 +28,13 @@ func (s *Session) SaveTrustAndPassphraseFlagState(flags *pflag.FlagSet) {
 }
 
 // RejectUnusedPassphrase is called by a command that is about to write unencrypted secrets. It returns an error if
-// --passphrase-file is on the command line but serves no purpose: the passphrase has decrypted no key, and none of laterKeys
+// --passphrase-file is on the command line but serves no purpose: the passphrase has decrypted no key, and none of keyFilesToRead
 // needs it. The advice tells the user how to encrypt the secrets.
-func (s *Session) RejectUnusedPassphrase(advice string, laterKeys ...string) error {
+func (s *Session) RejectUnusedPassphrase(advice string, keyFilesToRead ...string) error {
 	if !s.outcome.typedPassphrase || s.outcome.usedPassphrase.Load() {
 		return nil
 	}
-	for _, name := range laterKeys {
+	for _, name := range keyFilesToRead {
 		file, _ := s.Keyring().KeyPath(name)
 		if key, _ := keyring.ReadWithoutDecrypting(file); key.Encrypted {
 			return nil

@@ -37,8 +37,8 @@ func (n *Network) outages() *listretry.Tracker {
 
 // RetryPolicy returns a retry policy that honours --retry. The given function selects the errors to retry. If it is nil, all
 // errors are retried.
-func (s *Session) RetryPolicy(again func(error) (bool, time.Duration)) retry.Policy {
-	return retry.Policy{For: s.Retry, First: retryPause, If: again}
+func (s *Session) RetryPolicy(shouldRetry func(error) (bool, time.Duration)) retry.Policy {
+	return retry.Policy{For: s.Retry, First: retryPause, If: shouldRetry}
 }
 
 type retrying struct {

@@ -17,8 +17,8 @@ type Progress struct {
 	told time.Time
 }
 
-func (s *Session) NewProgress(what string) *Progress {
-	p := &Progress{what: what, now: s.Now}
+func (s *Session) NewProgress(label string) *Progress {
+	p := &Progress{what: label, now: s.Now}
 	if s.StderrIsTerminal() {
 		p.w = s.Stderr
 	}
@@ -38,16 +38,16 @@ func (p *Progress) SetBytes(done, total int64) {
 	}
 }
 
-// Count records the number of finished items, and their share of the whole, from 0 to 1. A share of 0 means unknown.
-func (p *Progress) Count(done int, share float64) {
+// Count records the number of finished items, and their share of the whole, from 0 to 1. A fractionDone of 0 means unknown.
+func (p *Progress) Count(itemsDone int, fractionDone float64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
 	}
 	p.told = p.now()
-	if share > 0 {
-		fmt.Fprintf(p.w, "\r%d %s, about %.0f %% \x1b[K", done, p.what, 100*share)
+	if fractionDone > 0 {
+		fmt.Fprintf(p.w, "\r%d %s, about %.0f %% \x1b[K", itemsDone, p.what, 100*fractionDone)
 	} else {
-		fmt.Fprintf(p.w, "\r%d %s \x1b[K", done, p.what)
+		fmt.Fprintf(p.w, "\r%d %s \x1b[K", itemsDone, p.what)
 	}
 }
 
@@ -64,12 +64,12 @@ func (p *Progress) End() {
 // FormatBytes returns n as text, with a unit and at most one decimal place.
 func FormatBytes(n int64) string { return bytesize.Format(n) }
 
-// Reader wraps r so that reads update the progress. Pass a total of 0 or less if it is unknown.
-func (p *Progress) Reader(r io.Reader, total int64) io.Reader {
+// Reader wraps r so that reads update the progress. Pass a totalBytes of 0 or less if it is unknown.
+func (p *Progress) Reader(r io.Reader, totalBytes int64) io.Reader {
 	if p.w == nil {
 		return r
 	}
-	return &progressReader{Reader: r, progress: p, total: total}
+	return &progressReader{Reader: r, progress: p, total: totalBytes}
 }
 
 type progressReader struct {

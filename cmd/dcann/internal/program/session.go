@@ -99,19 +99,19 @@ func (s *Session) IsRetryFlagSet() bool {
 }
 
 // IsFlagOnCommandLine reports whether a flag was given on the command line, and not only in the environment.
-func (s *Session) IsFlagOnCommandLine(flag string) (typed bool) {
+func (s *Session) IsFlagOnCommandLine(flag string) (found bool) {
 	if s.Command != nil {
-		s.Command.Flags().Visit(func(f *pflag.Flag) { typed = typed || f.Name == flag })
+		s.Command.Flags().Visit(func(f *pflag.Flag) { found = found || f.Name == flag })
 	}
-	return typed
+	return found
 }
 
 // RejectFlags returns a usage error if any of the given flags is on the command line. The message is "--flag has no effect",
-// followed by the first argument.
-func (s *Session) RejectFlags(when string, flags ...string) error {
-	for _, flag := range flags {
+// followed by messageSuffix.
+func (s *Session) RejectFlags(messageSuffix string, flagNames ...string) error {
+	for _, flag := range flagNames {
 		if s.IsFlagOnCommandLine(flag) {
-			return errtag.Usagef("--%s has no effect %s: leave it out", flag, when)
+			return errtag.Usagef("--%s has no effect %s: leave it out", flag, messageSuffix)
 		}
 	}
 	return nil

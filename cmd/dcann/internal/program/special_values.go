@@ -25,17 +25,17 @@ const smallSize = 64 << 10
 // dotBeforeThreeDigits matches a number such as 10.000, which an integer setting would read as ten thousand.
 var dotBeforeThreeDigits = regexp.MustCompile(`^\+?[1-9]\d{0,2}\.\d{3}$`)
 
-// AllowNeverAsValue lets the named flags accept the word "never", which sets them to the given "off" value.
-func AllowNeverAsValue(flags *pflag.FlagSet, off string, names ...string) {
-	for _, name := range names {
-		annotate(flags.Lookup(name), neverAnnotation, off)
+// AllowNeverAsValue lets the named flags accept the word "never", which sets them to neverValue.
+func AllowNeverAsValue(flags *pflag.FlagSet, neverValue string, flagNames ...string) {
+	for _, name := range flagNames {
+		annotate(flags.Lookup(name), neverAnnotation, neverValue)
 	}
 }
 
 // DeclareZeroAsDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
 // a warning.
-func DeclareZeroAsDefault(flags *pflag.FlagSet, names ...string) {
-	for _, name := range names {
+func DeclareZeroAsDefault(flags *pflag.FlagSet, flagNames ...string) {
+	for _, name := range flagNames {
 		f := flags.Lookup(name)
 		value := f.DefValue
 		if described := describedDefault(f); described != "" {
@@ -76,8 +76,8 @@ func annotate(f *pflag.Flag, key string, values ...string) {
 }
 
 // IsOffValue reports whether a value is one of the words that switch a setting off.
-func IsOffValue(typed string) bool {
-	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.TrimSpaceAndQuotes(typed)))
+func IsOffValue(value string) bool {
+	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.TrimSpaceAndQuotes(value)))
 }
 
 // valueWarning returns a warning if the value just assigned to f is probably a mistake, or else "".

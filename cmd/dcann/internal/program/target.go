@@ -135,21 +135,21 @@ func secretError(path string) error {
 	return fmt.Errorf("%s has a key or a recovery sheet, and is never written over: name another file", path)
 }
 
-// AddOutputPath checks an output path, and registers it for Write. Pass the command's other arguments as args.
-func (s *Session) AddOutputPath(t OutputKind, path string, args []string) error {
+// AddOutputPath checks an output path, and registers it for Write. otherArgs holds the command's other arguments.
+func (s *Session) AddOutputPath(kind OutputKind, path string, otherArgs []string) error {
 	if s.targets == nil {
 		s.targets = map[string]OutputKind{}
 	}
-	s.targets[path] = t
+	s.targets[path] = kind
 
 	var err error
-	switch t {
+	switch kind {
 	case ResultsFile: // an earlier result file may be this run's input list
-		err = s.checkNotInput(path, args...)
+		err = s.checkNotInput(path, otherArgs...)
 	case ReadyFile, MetricsFile, SampleFile, EditedFile:
 		err = s.checkNotInput(path)
 	}
-	return cmp.Or(err, t.Check(path))
+	return cmp.Or(err, kind.Check(path))
 }
 
 // checkNotInput returns an error if path is also an input of the command: standard input, the value of a file flag, or one of the
@@ -181,9 +181,9 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	return nil
 }
 
-// CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents. The
-// second argument is the value of --replace.
-func (s *Session) CheckOverwrite(path string, replace bool) error {
+// CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents.
+// replaceFlag is the value of --replace.
+func (s *Session) CheckOverwrite(path string, replaceFlag bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)
 	}
@@ -198,7 +198,7 @@ func (s *Session) CheckOverwrite(path string, replace bool) error {
 		return err
 	case isSecret(start):
 		return secretError(path)
-	case !replace:
+	case !replaceFlag:
 		return fmt.Errorf("%s exists, and differs from the download: add --replace to overwrite it", path)
 	}
 	return nil

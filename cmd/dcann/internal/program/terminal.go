@@ -21,12 +21,12 @@ func PrintLine(w io.Writer, format string, args ...any) error {
 	return err
 }
 
-// LabelIfFirstLine returns name if i is 0, and "" otherwise. It labels only the first of several lines.
-func LabelIfFirstLine(i int, name string) string {
-	if i > 0 {
+// LabelIfFirstLine returns label if lineIndex is 0, and "" otherwise. It labels only the first of several lines.
+func LabelIfFirstLine(lineIndex int, label string) string {
+	if lineIndex > 0 {
 		return ""
 	}
-	return name
+	return label
 }
 
 // PrintTable writes rows in columns. It escapes control characters in each cell.
@@ -35,8 +35,8 @@ func PrintTable(w io.Writer, rows [][]string) {
 }
 
 // PrintLabelledRows is like PrintTable, for rows of a label and a value. The label column has the given minimum width.
-func PrintLabelledRows(w io.Writer, width int, rows [][]string) {
-	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
+func PrintLabelledRows(w io.Writer, minLabelWidth int, rows [][]string) {
+	printRows(tabwriter.NewWriter(w, minLabelWidth+1, 0, 1, ' ', 0), rows)
 }
 
 func printRows(table *tabwriter.Writer, rows [][]string) {

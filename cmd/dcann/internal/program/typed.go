@@ -18,12 +18,12 @@ import (
 
 // SetFlag sets a flag from user input on the command line, in the environment or in a file. The flag's type, choices and name
 // determine how the value is parsed. The error includes neither the flag's name nor the value.
-func SetFlag(f *pflag.Flag, typed string) error {
+func SetFlag(f *pflag.Flag, userInput string) error {
 	switch f.Value.(type) {
 	case typedValue, typedList:
-		return f.Value.Set(typed)
+		return f.Value.Set(userInput)
 	}
-	return set(f, f.Value, typed)
+	return set(f, f.Value, userInput)
 }
 
 func set(f *pflag.Flag, value pflag.Value, typed string) error {
@@ -190,11 +190,11 @@ func cleanDomain(typed string) (string, error) {
 var afterComma = regexp.MustCompile(`, +(https?://)`)
 
 // NormaliseID returns its argument in canonical form if it is an identifier, and otherwise unchanged.
-func NormaliseID(typed string) string {
-	if id, err := input.ParseID(typed); err == nil {
+func NormaliseID(userInput string) string {
+	if id, err := input.ParseID(userInput); err == nil {
 		return string(id)
 	}
-	return typed
+	return userInput
 }
 
 // typedValue wraps a flag's value so that it parses input as SetFlag does.

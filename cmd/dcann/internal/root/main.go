@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Main runs dcann with this process's arguments, and exits. Its argument is the version that a packager has set, if any.
-func Main(packaged string) {
-	version = packaged
+// Main runs dcann with this process's arguments, and exits. packagedVersion is the version that a packager has set, if any.
+func Main(packagedVersion string) {
+	version = packagedVersion
 	keepFilesPrivate()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

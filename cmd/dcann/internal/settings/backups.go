@@ -100,7 +100,7 @@ const RollbackWarningPrefix = "the server will be held at its next start: "
 // CheckBackupsCanSucceed returns an error if backups will fail for a server with this country and data directory. If the server
 // has made backups before, the error is a hard one, because a timer may depend on writing them unencrypted. If it has made none,
 // the error is only a Warning, because the server may have no timer yet.
-func (b BackupSettings) CheckBackupsCanSucceed(country registry.Country, data string) error {
+func (b BackupSettings) CheckBackupsCanSucceed(country registry.Country, dataDir string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoEncryptionValue(value) }):
 		return nil
@@ -112,7 +112,7 @@ func (b BackupSettings) CheckBackupsCanSucceed(country registry.Country, data st
 	}
 
 	const fails = "backup-recipients is not set, so each backup without --recipient fails: " + backups.EncryptionAdvice
-	if lastbackup.Open(data).UnixSeconds() > 0 {
+	if lastbackup.Open(dataDir).UnixSeconds() > 0 {
 		return errors.New(fails + ". If your timers pass --recipient, put the same key into the setting")
 	}
 	return Warning(fails)

@@ -14,9 +14,9 @@ import (
 )
 
 // BindStructFlags adds a flag for each field of the struct that settings points to. If names are given, it adds only those flags.
-func BindStructFlags(flags *pflag.FlagSet, settings any, only ...string) {
+func BindStructFlags(flags *pflag.FlagSet, settings any, onlyFlagNames ...string) {
 	for _, field := range settingtag.Fields(settings) {
-		if only == nil || slices.Contains(only, field.Name) {
+		if onlyFlagNames == nil || slices.Contains(onlyFlagNames, field.Name) {
 			BindField(flags, field)
 		}
 	}

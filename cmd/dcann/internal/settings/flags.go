@@ -78,10 +78,10 @@ func AddPassphraseFlag(f *pflag.FlagSet) {
 const aliasAnnotation = "dcann_alias_of"
 
 // AddAlias gives a setting a second name, for the command line and for files. The alias has no environment variable.
-func AddAlias(flags *pflag.FlagSet, alias, name string) {
-	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "alias of --"+name)
+func AddAlias(flags *pflag.FlagSet, alias, flagName string) {
+	f := flags.VarPF(aliasValue{flags.Lookup(flagName)}, alias, "", "alias of --"+flagName)
 	program.SetEnvNames(f)
-	f.Annotations[aliasAnnotation] = []string{name}
+	f.Annotations[aliasAnnotation] = []string{flagName}
 }
 
 // lookUp returns the flag that a name or an alias stands for, or nil.

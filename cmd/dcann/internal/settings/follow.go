@@ -22,11 +22,11 @@ func (s *FollowedCountries) AddFlag(f *pflag.FlagSet) {
 func (s *FollowedCountries) IncludesAll() bool { return slices.Contains(s.codes, "all") }
 
 // Countries returns the value of resolver.Options.Follow.
-func (s *FollowedCountries) Countries() (all []registry.Country) {
+func (s *FollowedCountries) Countries() (countries []registry.Country) {
 	for _, code := range s.codes {
 		if code != "" && code != "all" { // a trailing comma gives an empty code
-			all = append(all, registry.Country(code))
+			countries = append(countries, registry.Country(code))
 		}
 	}
-	return all
+	return countries
 }

@@ -177,9 +177,9 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 }
 
 // Unit returns the systemd unit for a server with this configuration file, whose path must be absolute.
-func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
+func (k Kind) Unit(a *program.Session, configFile string) (Unit, error) {
 	s := k.NewSettings(a)
-	_ = s.Flags.Set("config", file) // cannot fail for a string flag
+	_ = s.Flags.Set("config", configFile) // cannot fail for a string flag
 	if err := s.read(); err != nil {
 		return Unit{}, err
 	}
@@ -190,13 +190,13 @@ func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
 	u.Grace = s.Delay + s.Service.Grace
 	u.Remembers = k.StorePattern != ""
 	u.Data = s.Service.Data
-	u.Reads = append([]string{file}, InputPaths(s.Flags)...)
+	u.Reads = append([]string{configFile}, InputPaths(s.Flags)...)
 	if dir := s.Flags.Lookup("backup-dir"); dir != nil {
 		u.Backups = dir.Value.String()
 	}
 	u.Addresses = append(u.Addresses, s.Service.HTTP, s.Org.Monitor)
 	if k.HasSecretsFile {
-		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"
+		u.Secrets = strings.TrimSuffix(configFile, filepath.Ext(configFile)) + ".env"
 	}
 	if socket := s.AdminSocketPath(); socket != "" {
 		u.Writes = append([]string{filepath.Dir(socket)}, u.Writes...)

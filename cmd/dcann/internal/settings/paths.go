@@ -26,9 +26,9 @@ const (
 )
 
 // AnnotateFlags adds an annotation, such as IsPath, to the named flags.
-func AnnotateFlags(flags *pflag.FlagSet, as string, names ...string) {
-	for _, name := range names {
-		if err := flags.SetAnnotation(name, as, nil); err != nil {
+func AnnotateFlags(flags *pflag.FlagSet, annotation string, flagNames ...string) {
+	for _, name := range flagNames {
+		if err := flags.SetAnnotation(name, annotation, nil); err != nil {
 			panic(err) // there is no such flag
 		}
 	}

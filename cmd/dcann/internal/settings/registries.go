@@ -66,19 +66,19 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 
 // LoadTrust reads a server's trust file, its zone's root file, or both. With only a trust file, the returned Config has no Root,
 // and the given callback selects the nodes to query.
-func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
-	nodes trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
+func LoadTrust(a *program.Session, flags *program.ZoneFlags, trustFilePath string,
+	nodeURLs trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
 	zone, err := LoadZone(a, flags)
 	switch {
 	case err == nil:
-		nodes = nil
+		nodeURLs = nil
 	case !errors.Is(err, program.ErrNoZone):
 		return nil, zone, err
-	case path == "":
+	case trustFilePath == "":
 		return nil, zone, errtag.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries it trusts")
 	}
 
-	file, err := trustfile.Open(path, nodes)
+	file, err := trustfile.Open(trustFilePath, nodeURLs)
 	if errors.Is(err, resolver.Invalid) {
 		return nil, zone, errtag.Usagef("--trust and --registry: %w", err)
 	} else if err != nil {

@@ -15,20 +15,20 @@ import (
 // ReplaceSetting takes a settings file's content, and returns it with the named setting replaced by the given lines. It keeps all
 // other lines, comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. The path is used only
 // in errors.
-func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, error) {
-	text, err := input.NewReader(bytes.NewReader(saved)).ReadAll(path, maxConfigFile)
+func ReplaceSetting(content []byte, path, settingName string, newLines []string) ([]byte, error) {
+	text, err := input.NewReader(bytes.NewReader(content)).ReadAll(path, maxConfigFile)
 	if err != nil {
 		return nil, errtag.Usage(err)
 	}
 	old := strings.Split(string(text), "\n")
 
-	key, end, err := findSetting(text, name)
+	key, end, err := findSetting(text, settingName)
 	if err != nil {
 		return nil, errtag.Usagef("%s: %w", path, err)
 	}
 
 	result := slices.Clone(old[:key.Line-1])
-	for _, line := range lines {
+	for _, line := range newLines {
 		result = append(result, strings.Repeat(" ", key.Column-1)+line)
 	}
 	for _, line := range old[key.Line:end] {
@@ -39,7 +39,7 @@ func ReplaceSetting(saved []byte, path, name string, lines []string) ([]byte, er
 	}
 	result = append(result, old[end:]...)
 
-	if bytes.Contains(saved, []byte("\r\n")) {
+	if bytes.Contains(content, []byte("\r\n")) {
 		return []byte(strings.Join(result, "\r\n")), nil
 	}
 	return []byte(strings.Join(result, "\n")), nil

@@ -109,9 +109,9 @@ func IsClientSetting(name string) bool {
 
 // AddFlagsToSubcommand adds the named server flags to c, a subcommand of the server's command. After ApplyEnvAndConfigFile, the
 // returned Settings hold the values that the server would have with the same environment and file.
-func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, names ...string) *Settings {
+func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, flagNames ...string) *Settings {
 	s := k.NewSettings(a)
-	for _, name := range names {
+	for _, name := range flagNames {
 		c.Flags().AddFlag(s.Flags.Lookup(name))
 	}
 	return s
@@ -130,8 +130,8 @@ func (s *Settings) AddNetworkFlags() {
 }
 
 // RequireNonEmpty returns a usage error if one of these settings is empty.
-func (s *Settings) RequireNonEmpty(names ...string) error {
-	for _, name := range names {
+func (s *Settings) RequireNonEmpty(settingNames ...string) error {
+	for _, name := range settingNames {
 		if f := s.Flags.Lookup(name); f.Value.String() == "" {
 			return errtag.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.CommandName, s.kind.Name))
 		}

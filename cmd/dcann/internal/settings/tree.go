@@ -35,7 +35,7 @@ type YAMLEntry struct {
 }
 
 // Entries returns the mapping's entries in order. An absent or empty setting has none.
-func (t *YAMLMapping) Entries() (all []YAMLEntry, _ error) {
+func (t *YAMLMapping) Entries() (entries []YAMLEntry, _ error) {
 	node := t.node
 	if node == nil {
 		var document yaml.Node
@@ -55,15 +55,15 @@ func (t *YAMLMapping) Entries() (all []YAMLEntry, _ error) {
 	for pair := range slices.Chunk(node.Content, 2) {
 		name := pair[0]
 		value := pair[1]
-		if slices.ContainsFunc(all, func(e YAMLEntry) bool { return e.Name == name.Value }) {
+		if slices.ContainsFunc(entries, func(e YAMLEntry) bool { return e.Name == name.Value }) {
 			return nil, fmt.Errorf("%.40q appears twice (line %d): remove one", name.Value, name.Line)
 		}
 		if value.Alias != nil {
 			value = value.Alias
 		}
-		all = append(all, YAMLEntry{YAMLMapping{node: value, dir: t.dir}, name.Value, name.Line})
+		entries = append(entries, YAMLEntry{YAMLMapping{node: value, dir: t.dir}, name.Value, name.Line})
 	}
-	return all, nil
+	return entries, nil
 }
 
 // Values returns the entry's scalar value, or the items of its list.

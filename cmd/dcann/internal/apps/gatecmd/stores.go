@@ -64,9 +64,9 @@ func (s *storeSettings) check() error {
 }
 
 // ValidateUpstreamSettings validates the "upstream" and "upstream-auth-file" settings, as a gate with this data directory would.
-func ValidateUpstreamSettings(url, authFile, data string) error {
+func ValidateUpstreamSettings(url, authFile, dataDir string) error {
 	s := storeSettings{upstream: url, upstreamAuth: authFile}
-	return cmp.Or(s.check(), s.loadUpstream(data))
+	return cmp.Or(s.check(), s.loadUpstream(dataDir))
 }
 
 // stores holds a gate's open database and file storage. Either blobs or upstream is nil.

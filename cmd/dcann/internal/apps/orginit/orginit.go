@@ -48,7 +48,7 @@ type Dir struct {
 }
 
 // Path returns the path of a file in the directory.
-func (d Dir) Path(name string) string { return filepath.Join(d.Name, name) }
+func (d Dir) Path(fileName string) string { return filepath.Join(d.Name, fileName) }
 
 // Create creates the directory, and writes each of the files that does not exist yet.
 func (d Dir) Create(files map[string][]byte) error {
@@ -63,38 +63,38 @@ func (d Dir) Create(files map[string][]byte) error {
 	return nil
 }
 
-// Country returns the country of the organisation with the given id, or the registry's country if id is empty.
-func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, error) {
-	if id != "" {
-		return id.Country(), nil
+// Country returns the country of the organisation orgID, or the registry's country if orgID is empty.
+func (d Dir) Country(ctx context.Context, orgID registry.ID) (registry.Country, error) {
+	if orgID != "" {
+		return orgID.Country(), nil
 	}
 	at, err := d.Session.Network().FetchRegistryInfo(ctx)
 	return at.Country, err
 }
 
-// RegisterOrg registers r as an organisation. It sets the given name, the domain of serverURL, and the signing key in
+// RegisterOrg registers record as an organisation. It sets the given name, the domain of serverURL, and the signing key in
 // SigningKeyFile. Repeating the call returns the same identifier.
-func (d Dir) RegisterOrg(ctx context.Context, r *registry.Record, name, serverURL, rotationKey string) (registry.ID, error) {
+func (d Dir) RegisterOrg(ctx context.Context, record *registry.Record, orgName, serverURL, rotationKeyFile string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {
 		return "", err
 	}
 
-	r.Kind = registry.Organisation
-	r.Name = names.Normalize(name)
-	r.Domain = u.Hostname()
+	record.Kind = registry.Organisation
+	record.Name = names.Normalize(orgName)
+	record.Domain = u.Hostname()
 	if u.Scheme == "http" {
-		r.Domain = u.Host
+		record.Domain = u.Host
 	}
-	if err := names.Check(r.Name); err != nil {
-		return "", errtag.Usagef("--name %q: %v", name, err)
+	if err := names.Check(record.Name); err != nil {
+		return "", errtag.Usagef("--name %q: %v", orgName, err)
 	}
-	if err := signing.AddKeys(d.Session, r, registry.UseSign, []string{d.Path(SigningKeyFile)}); err != nil {
+	if err := signing.AddKeys(d.Session, record, registry.UseSign, []string{d.Path(SigningKeyFile)}); err != nil {
 		return "", err
 	}
 
 	prompt := signing.NewPrompt(d.Session)
-	result, err := signing.CreateRecord(ctx, &prompt, r, []string{rotationKey}, "", "", nil)
+	result, err := signing.CreateRecord(ctx, &prompt, record, []string{rotationKeyFile}, "", "", nil)
 	return result.ID, err
 }
 
@@ -123,16 +123,16 @@ func (d Dir) PrintKeyAdvice(w io.Writer) {
 }
 
 // RenderConfigTemplate executes the template of a configuration file. The template can call the function yaml to quote a value.
-func RenderConfigTemplate(source string, values any) ([]byte, error) {
+func RenderConfigTemplate(templateText string, values any) ([]byte, error) {
 	var text bytes.Buffer
-	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(source))
+	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(templateText))
 	err := tmpl.Execute(&text, values)
 	return text.Bytes(), err
 }
 
 // TrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a trust
-// file or a zone root, which TrustSettings adds to the files map.
-func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error) {
+// file or a zone root, which TrustSettings adds to filesToWrite.
+func (d Dir) TrustSettings(filesToWrite map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}
 	if a.CA != "" {
@@ -145,7 +145,7 @@ func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error
 	if errors.Is(err, program.ErrNoZone) {
 		settings["trust"] = "trust.txt"
 		settings["registry"] = a.Registry
-		files["trust.txt"], _, err = cli.ReadTrustFile(a)
+		filesToWrite["trust.txt"], _, err = cli.ReadTrustFile(a)
 		return settings, err
 	}
 
@@ -156,7 +156,7 @@ func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error
 	}
 	settings["zone"] = zone.Sources
 	settings["zone-root"] = "root.json"
-	files["root.json"] = zone.Root
+	filesToWrite["root.json"] = zone.Root
 	return settings, err
 }
 
@@ -173,20 +173,20 @@ func CreateKeyIfMissing(path string) error {
 }
 
 // CreateBackupKeyIfRequired creates the age key for an organisation's backups, unless it exists, and returns its public key. It
-// returns "" if the country does not require encrypted backups. If id is empty, the registry's country applies.
-func (d Dir) CreateBackupKeyIfRequired(ctx context.Context, id registry.ID) (recipient string, _ error) {
-	country, err := d.Country(ctx, id)
+// returns "" if the country does not require encrypted backups. If orgID is empty, the registry's country applies.
+func (d Dir) CreateBackupKeyIfRequired(ctx context.Context, orgID registry.ID) (publicKey string, _ error) {
+	country, err := d.Country(ctx, orgID)
 	if err != nil || !backups.NeedsEncryption(country) {
 		return "", err
 	}
 
 	path := d.Path(backupKeyFile)
-	text, recipient, err := backups.GenerateAgeKey()
+	text, publicKey, err := backups.GenerateAgeKey()
 	if err == nil {
 		err = durable.Create(path, text, 0o600)
 	}
 	if !errors.Is(err, fs.ErrExist) {
-		return recipient, err
+		return publicKey, err
 	}
 
 	text, err = os.ReadFile(path)

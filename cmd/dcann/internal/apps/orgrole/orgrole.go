@@ -31,11 +31,11 @@ type Env struct {
 }
 
 // New returns a settings.Role that opens the given role immediately.
-func New(own Role) settings.Role { return &role{Role: own} }
+func New(orgRole Role) settings.Role { return &role{Role: orgRole} }
 
 // NewWithSigningKeyCheck returns a settings.Role that opens the given role only once the organisation's verified record lists the
-// server's signing key. Errors from own.Load become usage errors.
-func NewWithSigningKeyCheck(own Role) settings.Role { return &role{Role: own, proved: true} }
+// server's signing key. Errors from orgRole.Load become usage errors.
+func NewWithSigningKeyCheck(orgRole Role) settings.Role { return &role{Role: orgRole, proved: true} }
 
 // Unwrap returns the Role that was passed to New or NewWithSigningKeyCheck.
 func Unwrap(r settings.Reader) Role { return r.(*role).Role }
@@ -91,17 +91,17 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 }
 
 // OpenRowStore opens the PostgreSQL database at the URL given by --store. If that URL is empty, it opens the embedded database at
-// path. Errors omit the URL, which may contain a password.
-func OpenRowStore(ctx context.Context, store, path string) (storage.Rows, error) {
-	if store == "" {
-		rows, err := boltdb.Open(path)
+// embeddedDBPath. Errors omit the URL, which may contain a password.
+func OpenRowStore(ctx context.Context, postgresURL, embeddedDBPath string) (storage.Rows, error) {
+	if postgresURL == "" {
+		rows, err := boltdb.Open(embeddedDBPath)
 		if err != nil {
 			return nil, err
 		}
 		return rows, nil
 	}
 
-	rows, err := postgres.Open(ctx, store)
+	rows, err := postgres.Open(ctx, postgresURL)
 	if err != nil {
 		return nil, ClassifyRemoteStoreError("--store", err)
 	}

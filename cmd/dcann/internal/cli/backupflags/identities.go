@@ -26,7 +26,7 @@ func (files *IdentityFiles) AddTo(c *cobra.Command) {
 }
 
 // NewBackupInput returns a backups.Input that decrypts backups with these identity files.
-func (files IdentityFiles) NewBackupInput(s *program.Session, where settings.BackupSettings) *backups.Input {
+func (files IdentityFiles) NewBackupInput(s *program.Session, backupSettings settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
 		if settings.ContainsAgeSecretKey(path) {
 			return nil, errtag.Usagef("--identity is a secret key: expected the name of a file that has the key")
@@ -37,7 +37,7 @@ func (files IdentityFiles) NewBackupInput(s *program.Session, where settings.Bac
 		}
 		return identities, nil
 	}
-	return &backups.Input{Env: NewBackupEnv(s, where), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
+	return &backups.Input{Env: NewBackupEnv(s, backupSettings), Stdin: s.Stdin, KeyFiles: files, ReadKeyFile: read}
 }
 
 // readIdentities reads an age identity file, or standard input for "-". The file may be encrypted with a passphrase.

@@ -23,8 +23,8 @@ import (
 )
 
 // NewBackupEnv returns the backups.Env for a backup or restore command: its clock, messages, bucket options and timeouts.
-func NewBackupEnv(s *program.Session, where settings.BackupSettings) backups.Env {
-	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: where.S3Options()}
+func NewBackupEnv(s *program.Session, backupSettings settings.BackupSettings) backups.Env {
+	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: backupSettings.S3Options()}
 	if s.IsRetryFlagSet() {
 		env.Retry = &s.Retry
 	}
@@ -80,15 +80,15 @@ func (o *Output) AddTo(c *cobra.Command) {
 }
 
 // Configure fills in defaults from the server's settings, and validates the flags.
-func (o *Output) Configure(s *program.Session, where settings.BackupSettings) error {
-	o.Env = NewBackupEnv(s, where)
+func (o *Output) Configure(s *program.Session, backupSettings settings.BackupSettings) error {
+	o.Env = NewBackupEnv(s, backupSettings)
 	o.Stdout = s.Stdout
-	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(where) }
-	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.IsNoEncryptionValue)
+	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(backupSettings) }
+	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(backupSettings.Recipients, o.recipients), settings.IsNoEncryptionValue)
 
 	c := s.Command
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
-		o.Dir = cmp.Or(where.Dir, o.defaultDir)
+		o.Dir = cmp.Or(backupSettings.Dir, o.defaultDir)
 	}
 	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // never print the URL, which may contain credentials
 		return errtag.Usagef("the backup location is neither a directory nor a bucket: %w", err)
@@ -128,8 +128,8 @@ func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
 }
 
 // SaveAndPrintPath takes one backup, and prints its path if the file name was generated (--dir).
-func (o *Output) SaveAndPrintPath(ctx context.Context, s *program.Session, from backups.BackupSource) error {
-	saved, err := o.Save(ctx, from)
+func (o *Output) SaveAndPrintPath(ctx context.Context, s *program.Session, source backups.BackupSource) error {
+	saved, err := o.Save(ctx, source)
 	if err != nil || o.To == "-" {
 		return err
 	}

@@ -94,17 +94,17 @@ func (r *Restore) Configure(s *program.Session) error {
 
 // LocateBackup determines the backup source from args, or else from the backup-dir setting. An empty argument is an error, so that an
 // unset shell variable restores nothing.
-func (r *Restore) LocateBackup(where settings.BackupSettings, args []string) error {
-	r.Input = r.identities.NewBackupInput(r.session, where)
+func (r *Restore) LocateBackup(backupSettings settings.BackupSettings, args []string) error {
+	r.Input = r.identities.NewBackupInput(r.session, backupSettings)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)
-	r.BackupDir = where.Dir
+	r.BackupDir = backupSettings.Dir
 	r.Timeline = strings.ToLower(input.CleanToken(r.Timeline))
 
 	switch {
-	case len(args) == 0 && where.Dir == "":
+	case len(args) == 0 && backupSettings.Dir == "":
 		return errtag.Usagef("the setting backup-dir is not set: name the directory or the bucket with the backups, or one backup")
 	case len(args) == 0:
-		r.Destination = where.Dir
+		r.Destination = backupSettings.Dir
 	case args[0] == "":
 		return errtag.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
 	case backups.IsDirOrBucket(args[0]):
@@ -122,11 +122,11 @@ func (r *Restore) LocateBackup(where settings.BackupSettings, args []string) err
 
 // Finish closes the connections, and records the outcome of an unattended test restore. It returns the error that it was given,
 // with any advice added.
-func (r *Restore) Finish(ctx context.Context, server string, outcome error) error {
+func (r *Restore) Finish(ctx context.Context, serverName string, restoreErr error) error {
 	if r.Input != nil {
 		r.Close()
 	}
-	return r.TestRestore.WriteMetrics(ctx, server, r.SuggestOlderBackup(outcome))
+	return r.TestRestore.WriteMetrics(ctx, serverName, r.SuggestOlderBackup(restoreErr))
 }
 
 // ParseTimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a

@@ -25,10 +25,10 @@ type ItemResult struct {
 	Shown *wire.Record `json:"-"` // nil if there is no record
 }
 
-// FailedResult returns the ItemResult for a failed lookup. The text argument is the identifier that was looked up.
-func FailedResult(text string, err error) ItemResult {
+// FailedResult returns the ItemResult for a failed lookup.
+func FailedResult(identifier string, err error) ItemResult {
 	p := wire.ProblemOf(err)
-	return ItemResult{ID: text, Status: p.Status, Problem: &p}
+	return ItemResult{ID: identifier, Status: p.Status, Problem: &p}
 }
 
 // Failure returns the reason why the item has no result, or nil if it has one.
@@ -72,9 +72,9 @@ func (resolve ResolveFunc) ResolveAll(ctx context.Context, items []Item, report 
 	})
 }
 
-// MapInOrder calls the given function for each item, with at most atOnce calls running concurrently. It reports the results in
-// input order, and stops at the first error.
-func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (ItemResult, error),
+// MapInOrder calls the given function for each item, with at most maxConcurrent calls running concurrently. It reports the results
+// in input order, and stops at the first error.
+func MapInOrder(ctx context.Context, items []Item, maxConcurrent int, processItem func(context.Context, Item) (ItemResult, error),
 	report func(ItemResult) error) error {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -86,12 +86,12 @@ func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.
 	done := make([]chan struct{}, len(items))
 	begun := 0
 	for i := range items {
-		for ; begun < min(i+atOnce, len(items)); begun++ {
+		for ; begun < min(i+maxConcurrent, len(items)); begun++ {
 			at := begun
 			done[at] = make(chan struct{})
 			work.Go(func() {
 				defer close(done[at])
-				answers[at], errs[at] = one(ctx, items[at])
+				answers[at], errs[at] = processItem(ctx, items[at])
 			})
 		}
 

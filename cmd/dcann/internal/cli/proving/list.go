@@ -30,10 +30,10 @@ const (
 // provingAtOnce is the number of identifiers that are looked up concurrently.
 const provingAtOnce = 16
 
-// NewListResolver returns a lists.ResolveFunc that verifies each record. With keepGoing, an outage that outlasts --retry fails only
-// that country's rows. Otherwise it aborts the list.
-func (p *Prover) NewListResolver(keepGoing bool) lists.ResolveFunc {
-	return p.NewListResolverWithOptions(ListOptions{KeepGoing: keepGoing})
+// NewListResolver returns a lists.ResolveFunc that verifies each record. With continueOnOutage, an outage that outlasts --retry
+// fails only that country's rows. Otherwise it aborts the list.
+func (p *Prover) NewListResolver(continueOnOutage bool) lists.ResolveFunc {
+	return p.NewListResolverWithOptions(ListOptions{KeepGoing: continueOnOutage})
 }
 
 // ListOptions are the options of NewListResolverWithOptions.

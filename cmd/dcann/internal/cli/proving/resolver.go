@@ -31,18 +31,18 @@ import (
 
 // NewGrantSigner returns a grant.Signer for key, with the ID that the key has in the given organisation's record. It fails unless key
 // is a current signing key of an active organisation.
-func NewGrantSigner(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
-	if own.Status != registry.Active {
-		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
+func NewGrantSigner(org *resolver.Result, key keyring.Signer) (grant.Signer, error) {
+	if org.Status != registry.Active {
+		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", org.ID, org.Status)
 	}
-	for _, k := range own.Keys() {
+	for _, k := range org.Keys() {
 		if k.Key == key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil {
-			return grant.Signer{ID: own.ID, KeyID: k.ID, Key: key}, nil
+			return grant.Signer{ID: org.ID, KeyID: k.ID, Key: key}, nil
 		}
 	}
 	return grant.Signer{}, registry.Errorf(registry.Forbidden,
 		"%s is not a current sign key of %s: use a current key, or add this one with dcann org update --sign-key",
-		key.File, own.ID)
+		key.File, org.ID)
 }
 
 // Prover looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for concurrent
@@ -127,14 +127,14 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 
 // New returns a Prover. If the command knows which records it will resolve first, it can pass them, so that connections open
 // early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must close Prover.Resolver.
-func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
-	return newProver(ctx, &Prover{session: s}, false, first)
+func New(ctx context.Context, s *program.Session, firstLookups ...registry.ID) (*Prover, error) {
+	return newProver(ctx, &Prover{session: s}, false, firstLookups)
 }
 
-// NewForList is like New, for a command that calls NewListResolver. With backoff, an unresponsive country is retried at increasing
-// intervals.
-func NewForList(ctx context.Context, s *program.Session, backoff bool, first ...registry.ID) (*Prover, error) {
-	return newProver(ctx, &Prover{session: s, forList: true}, backoff, first)
+// NewForList is like New, for a command that calls NewListResolver. With retryWithBackoff, an unresponsive country is retried at
+// increasing intervals.
+func NewForList(ctx context.Context, s *program.Session, retryWithBackoff bool, firstLookups ...registry.ID) (*Prover, error) {
+	return newProver(ctx, &Prover{session: s, forList: true}, retryWithBackoff, firstLookups)
 }
 
 func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID) (_ *Prover, err error) {
@@ -157,11 +157,11 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 }
 
 // Resolve returns a verified record, even one whose status is "gone". It waits until this record's latest changes are published,
-// but not for other records' changes. If no node responds, it retries for up to limit.
-func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
+// but not for other records' changes. If no node responds, it retries for up to retryFor.
+func (p *Prover) Resolve(ctx context.Context, id registry.ID, retryFor time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
-	policy := retry.Policy{For: limit, First: retryPause, If: retry.IfErrorIs(resolver.Unreachable)}
+	policy := retry.Policy{For: retryFor, First: retryPause, If: retry.IfErrorIs(resolver.Unreachable)}
 	r, err := retry.Do(ctx, policy, func() (*resolver.Result, error) {
 		late.Store(false)
 		return p.Resolver.Find(ctx, string(id), q)
@@ -208,8 +208,8 @@ func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver
 }
 
 // Show resolves and prints one record, or its DID document.
-func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
-	id, err := program.ParseID(arg)
+func (p *Prover) Show(ctx context.Context, recordID string, asDIDDocument bool) error {
+	id, err := program.ParseID(recordID)
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 		return err
 	}
 
-	if document {
+	if asDIDDocument {
 		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
 		return program.WriteJSON(p.session.Stdout, jsontext.Value(resolverserver.DIDResolutionJSON(r)))
 	}

@@ -39,13 +39,13 @@ func (c *Change) Key() (keyring.Signer, error) {
 	return key, err
 }
 
-// Apply calls next to draft an operation, submits the operation, and prints its ID. If Unsigned is set, it writes the operation
-// to that file instead.
-func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
+// Apply calls draftOperation to draft an operation, submits the operation, and prints its ID. If Unsigned is set, it writes the
+// operation to that file instead.
+func (c *Change) Apply(ctx context.Context, draftOperation DraftFunc) error {
 	if c.Unsigned != "" {
-		return c.writeUnsigned(ctx, next)
+		return c.writeUnsigned(ctx, draftOperation)
 	}
-	_, result, err := c.DraftAndSubmit(ctx, next)
+	_, result, err := c.DraftAndSubmit(ctx, draftOperation)
 	if err != nil {
 		return err
 	}
@@ -71,8 +71,8 @@ func (c *Change) ApplyUpdate(ctx context.Context, kind registry.RecordKind,
 	})
 }
 
-// DraftAndSubmit calls next to draft an operation, and then previews, signs and sends it. The caller prints the result.
-func (c *Change) DraftAndSubmit(ctx context.Context, next DraftFunc) (wallet.Letter, client.Result, error) {
+// DraftAndSubmit calls draftOperation to draft an operation, and then previews, signs and sends it. The caller prints the result.
+func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (wallet.Letter, client.Result, error) {
 	id, err := program.ParseID(c.Record)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
@@ -90,7 +90,7 @@ func (c *Change) DraftAndSubmit(ctx context.Context, next DraftFunc) (wallet.Let
 		}
 
 		at.Inventory = ListKnownStrands(ctx, c.Session, at.Client, history)
-		d, err := next(ctx, at, history)
+		d, err := draftOperation(ctx, at, history)
 		if err != nil {
 			return wallet.Letter{}, err
 		}
@@ -113,23 +113,24 @@ func (c *Change) DraftAndSubmit(ctx context.Context, next DraftFunc) (wallet.Let
 
 // PreviewAndConfirm shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the
 // registry will reject it.
-func (c *Change) PreviewAndConfirm(ctx context.Context, at Context, d *wallet.Draft) error {
-	record := at.Inventory.History.InForce()
-	if d.Act != registry.Recover && !record.Entitled(at.Key.Public().Multikey()) {
+func (c *Change) PreviewAndConfirm(ctx context.Context, signCtx Context, d *wallet.Draft) error {
+	record := signCtx.Inventory.History.InForce()
+	if d.Act != registry.Recover && !record.Entitled(signCtx.Key.Public().Multikey()) {
 		return nil
 	}
 
-	d.Iat = at.IssuedAt
-	e := at.Inventory.PreviewEffects(d.Content, d.Disclosures...)
+	d.Iat = signCtx.IssuedAt
+	e := signCtx.Inventory.PreviewEffects(d.Content, d.Disclosures...)
 	needsGranted := record.Kind == registry.Passport && (e.HasUnknownStrand() || d.Record == nil)
-	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
-		e = at.Inventory.PreviewEffects(d.Content)
+	if needsGranted && signCtx.Inventory.Fetch(ctx, signCtx.Client, signCtx.Key) == nil {
+		e = signCtx.Inventory.PreviewEffects(d.Content)
 	}
 	if c.hasApproved(e) {
 		return nil
 	}
 
-	if _, err := c.WarnIfAccreditationWouldLapse(ctx, at.Client, at.Inventory.History, d.Content, IdentityChangeAdvice); err != nil {
+	if _, err := c.WarnIfAccreditationWouldLapse(ctx, signCtx.Client, signCtx.Inventory.History, d.Content,
+		IdentityChangeAdvice); err != nil {
 		return err
 	}
 	return c.ConfirmEffects(ctx, e)

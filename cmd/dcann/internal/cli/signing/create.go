@@ -15,17 +15,17 @@ import (
 // CreateRecord signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses
 // the registry's country, which is also an organisation's default jurisdiction. If an organisation has already registered with
 // the same record, CreateRecord returns that registration's result instead of creating a second one.
-func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
+func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotationKeys []string, signingKeyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session
-	keys, strongest, err := s.Keyring().ResolveRotationKeys(rotate)
+	keys, strongest, err := s.Keyring().ResolveRotationKeys(rotationKeys)
 	if err != nil {
 		return client.Result{}, err
 	}
 	record.Rotation = keys
 	switch {
-	case keyFile != "":
-		key, err := s.Keyring().Key(keyFile)
+	case signingKeyFile != "":
+		key, err := s.Keyring().Key(signingKeyFile)
 		if err != nil {
 			return client.Result{}, err
 		}
@@ -74,16 +74,16 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 // YesFlagHelpForNewStrand is the help of --yes for a command that adds a strand.
 const YesFlagHelpForNewStrand = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
-// CheckProviderIsRegistered rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped
-// provider. With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect
-// to the provider's country.
-func (p *Prompt) CheckProviderIsRegistered(ctx context.Context, at Context, id registry.ID) error {
+// CheckProviderIsRegistered rejects a providerID that is not a registered provider, because nobody could accept a strand with a
+// mistyped provider. With --yes it only warns, because the provider may register later. It skips the check if the registry cannot
+// redirect to the provider's country.
+func (p *Prompt) CheckProviderIsRegistered(ctx context.Context, signCtx Context, providerID registry.ID) error {
 	var problem string
-	r, err := at.Record(ctx, id)
+	r, err := signCtx.Record(ctx, providerID)
 	switch {
 	case registry.KindOf(err) == registry.Misdirected:
 		p.Session.Say("provider %s is in another country, which this registry cannot look up yet, "+
-			"so it was not checked whether the provider exists", id)
+			"so it was not checked whether the provider exists", providerID)
 		return nil
 	case registry.KindOf(err) == registry.NotFound:
 		problem = "is not known to the registry"
@@ -97,8 +97,8 @@ func (p *Prompt) CheckProviderIsRegistered(ctx context.Context, at Context, id r
 
 	if !p.Session.Yes {
 		return errtag.Usagef("--provider %s %s, so the strand would not resolve, and nothing was signed: "+
-			"see dcann org list --role provider. If it will become a provider later, add --yes", id, problem)
+			"see dcann org list --role provider. If it will become a provider later, add --yes", providerID, problem)
 	}
-	p.Session.Say("WARNING: --provider %s %s, so the strand will not resolve: see dcann org list --role provider", id, problem)
+	p.Session.Say("WARNING: --provider %s %s, so the strand will not resolve: see dcann org list --role provider", providerID, problem)
 	return nil
 }

@@ -11,12 +11,12 @@ import (
 const IdentityChangeAdvice = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
-// IsIdentityChange reports whether the operation in next changes an organisation's name, LEI, jurisdiction, roles or domain.
-func IsIdentityChange(history *registry.Replay, next registry.Content) bool {
-	if next.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
+// IsIdentityChange reports whether operation changes an organisation's name, LEI, jurisdiction, roles or domain.
+func IsIdentityChange(history *registry.Replay, operation registry.Content) bool {
+	if operation.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
 		return false
 	}
-	return !history.InForce().SameIdentity(next.Record)
+	return !history.InForce().SameIdentity(operation.Record)
 }
 
 // IsAccredited reports whether an organisation is currently accredited. Only then does an identity change cause an outage.
@@ -29,10 +29,10 @@ func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, 
 }
 
 // WarnIfAccreditationWouldLapse calls Warn if the next operation would return an accredited organisation to pending status, and
-// reports whether it warned. The argument named gentler is advice on how to avoid the resulting outage.
-func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
-	gentler string) (bool, error) {
-	if !IsIdentityChange(history, next) {
+// reports whether it warned. outageAdvice says how to avoid the resulting outage.
+func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Client, history *registry.Replay,
+	nextOperation registry.Content, outageAdvice string) (bool, error) {
+	if !IsIdentityChange(history, nextOperation) {
 		return false, nil
 	}
 	if active, err := IsAccredited(ctx, c, history.Lineage().ID); err != nil || !active {
@@ -41,6 +41,6 @@ func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Cl
 
 	p.Warn("this ends the organisation's accreditation until the registry's operator approves the new details. "+
 		"Meanwhile its customers' vaults cannot be found, and its grants and attestations do not count",
-		"to avoid that outage, "+gentler)
+		"to avoid that outage, "+outageAdvice)
 	return true, nil
 }

@@ -13,8 +13,8 @@ import (
 
 // AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each argument is [ID=]FILE or
 // [ID=]MULTIKEY.
-func AddKeys(s *program.Session, r *registry.Record, use registry.Use, args []string) error {
-	return addKeys(s, r, nil, KeyAddition{Use: use, Args: args})
+func AddKeys(s *program.Session, r *registry.Record, use registry.Use, keySpecs []string) error {
+	return addKeys(s, r, nil, KeyAddition{Use: use, Args: keySpecs})
 }
 
 func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, add KeyAddition) error {
@@ -58,10 +58,10 @@ type KeyAddition struct {
 	Args []string
 }
 
-// EditKeys applies e to the keys of the record r. It needs the record's earlier operations, which the caller passes as past.
-func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
-	for _, id := range e.Remove {
-		if slices.Contains(e.Retire, id) {
+// EditKeys applies edit to the keys of the record r.
+func EditKeys(s *program.Session, r *registry.Record, pastOperations []registry.Accepted, edit KeyEdit) error {
+	for _, id := range edit.Remove {
+		if slices.Contains(edit.Retire, id) {
 			return errtag.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
 				"a removed one does not", id)
 		}
@@ -69,13 +69,13 @@ func EditKeys(s *program.Session, r *registry.Record, past []registry.Accepted, 
 			return err
 		}
 	}
-	for _, id := range e.Retire {
-		if err := wallet.RetireKey(r, id, e.At); err != nil {
+	for _, id := range edit.Retire {
+		if err := wallet.RetireKey(r, id, edit.At); err != nil {
 			return err
 		}
 	}
-	for _, add := range e.Add {
-		if err := addKeys(s, r, past, add); err != nil {
+	for _, add := range edit.Add {
+		if err := addKeys(s, r, pastOperations, add); err != nil {
 			return err
 		}
 	}

@@ -64,13 +64,13 @@ func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, nam
 	return open(filepath.Join(dir, name))
 }
 
-// CloseOutbox closes the outbox that SignAndSubmit opened, if any. Pass done=true once the command has printed its result, to
-// delete the signed object as well.
-func CloseOutbox(s *program.Session, done bool) {
+// CloseOutbox closes the outbox that SignAndSubmit opened, if any. Pass deleteSigned=true once the command has printed its result,
+// to delete the signed object as well.
+func CloseOutbox(s *program.Session, deleteSigned bool) {
 	if s.Outbox == nil {
 		return
 	}
-	if done {
+	if deleteSigned {
 		s.Outbox.Empty()
 	}
 	if err := s.Outbox.Close(); err != nil {

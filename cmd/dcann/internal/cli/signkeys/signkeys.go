@@ -37,19 +37,19 @@ type StolenKey struct {
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply applies c to r, the record of an operation issued at iat. The caller passes the organisation's earlier operations as
-// past. The returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the
+// Apply applies c to r, the record of the operation that follows pastOperations, with the time issuedAt.
+// The returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the
 // record. Notes and errors refer to the flags of "dcann org update".
-func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (notes []string, err error) {
-	e := &editor{Record: r, past: past, ring: registry.KeyringOf(past), iat: iat}
+func (c Change) Apply(r *registry.Record, pastOperations []registry.Accepted, issuedAt int64) (notes []string, err error) {
+	e := &editor{Record: r, past: pastOperations, ring: registry.KeyringOf(pastOperations), iat: issuedAt}
 	err = e.apply(c)
 	return e.notes, err
 }
 
 // ReusedIDs returns the IDs in c.Add that named a different key in one of the past operations.
-func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
+func (c Change) ReusedIDs(pastOperations []registry.Accepted) (ids []string) {
 	for _, k := range c.Add {
-		if wallet.TakenKeyIDs(past, k.Key)[k.ID] {
+		if wallet.TakenKeyIDs(pastOperations, k.Key)[k.ID] {
 			ids = append(ids, k.ID)
 		}
 	}

@@ -14,13 +14,13 @@ import (
 
 // ConnectToDestinationRegistry returns a client for the registry to which a passport moves. It connects to url if that is set,
 // and otherwise follows the source registry's referral. It fails unless the destination accepts incoming passports.
-func ConnectToDestinationRegistry(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
+func ConnectToDestinationRegistry(ctx context.Context, s *program.Session, source *client.Client, country registry.Country,
 	url string) (*client.Client, error) {
-	destination, err := findDestination(ctx, s, source, to, url)
+	destination, err := findDestination(ctx, s, source, country, url)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAcceptsPassports(ctx, destination, to); err != nil {
+	if err := checkAcceptsPassports(ctx, destination, country); err != nil {
 		destination.Close()
 		return nil, err
 	}

@@ -32,9 +32,8 @@ type historyOptions struct {
 	keyFile string
 }
 
-// NewHistoryCommand returns the command "dcann passport history" or "dcann org history". Its last argument is "passport" or
-// "org".
-func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
+// NewHistoryCommand returns the command "dcann passport history" or "dcann org history". parentCommand is "passport" or "org".
+func NewHistoryCommand(s *program.Session, parentCommand string) *cobra.Command {
 	opts := &historyOptions{session: s}
 	c := &cobra.Command{
 		Use:   "history DID",
@@ -42,7 +41,7 @@ func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
 		Long: `Lists all operations of a record, oldest first, including undone ones, and shows what each changed.
 It verifies every signature locally, and the chain back to the first operation, whose hash is the
 identifier. With --trust on the command line, the log must also prove that no operation is missing.`,
-		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
+		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", parentCommand, parentCommand),
 		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
@@ -50,7 +49,7 @@ identifier. With --trust on the command line, the log must also prove that no op
 			return runHistory(c.Context(), opts)
 		},
 	}
-	if of == "passport" {
+	if parentCommand == "passport" {
 		c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyCommandKeyFlagHelp)
 	}
 	return c

@@ -33,7 +33,7 @@ func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
 func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
 // EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
-func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
+func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, additions ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().ResolveRotationKeys(c.Rotation)
 	if err != nil {
 		return err
@@ -41,16 +41,17 @@ func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *re
 	if rotation != nil {
 		r.Rotation = rotation
 	}
-	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
+	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: additions}))
 }
 
 // EditRecoveryDraft calls EditKeys on a draft that undoes operations. If the draft restores a key that signed an undone
 // operation, the user must choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the flags
 // make no choice.
-func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
+func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
+	additions ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
-	if err := c.EditKeys(s, history, d.Record, add...); err != nil || signers == nil {
+	if err := c.EditKeys(s, history, d.Record, additions...); err != nil || signers == nil {
 		return err
 	}
 
@@ -66,20 +67,21 @@ func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Repl
 }
 
 // RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. Two groups are
-// suspect: the rotation keys in signers, which signed the undone changes, and those of the listed keys that can still sign in r.
-func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
+// suspect: the rotation keys in undoneSigners, which signed the undone changes, and those of suspectKeys that can still sign in r.
+func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
+	suspectKeys []registry.Key) error {
 	if c.Keep {
-		PrintRemainingKeys(s, listed, r)
+		PrintRemainingKeys(s, suspectKeys, r)
 		return nil
 	}
 
 	var doubts, flags []string
-	if signers != nil {
-		others := slices.DeleteFunc(slices.Clone(r.Rotation), func(key jws.Multikey) bool { return slices.Contains(signers, key) })
-		doubts = append(doubts, "the rotation keys that signed the undone changes, "+render.Join(signers, ", "))
+	if undoneSigners != nil {
+		others := slices.DeleteFunc(slices.Clone(r.Rotation), func(key jws.Multikey) bool { return slices.Contains(undoneSigners, key) })
+		doubts = append(doubts, "the rotation keys that signed the undone changes, "+render.Join(undoneSigners, ", "))
 		flags = append(flags, "--rotation", render.Join(others, ","))
 	}
-	if ids, described := remainingKeys(listed, r); ids != nil {
+	if ids, described := remainingKeys(suspectKeys, r); ids != nil {
 		doubts = append(doubts, "the listed keys "+described)
 		flags = append(flags, "--remove", strings.Join(ids, ","))
 	}
@@ -95,9 +97,9 @@ func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
 
-// PrintRemainingKeys prints which of the listed keys can still sign in r.
-func PrintRemainingKeys(s *program.Session, listed []registry.Key, r *registry.Record) {
-	ids, described := remainingKeys(listed, r)
+// PrintRemainingKeys prints which of keysToCheck can still sign in r.
+func PrintRemainingKeys(s *program.Session, keysToCheck []registry.Key, r *registry.Record) {
+	ids, described := remainingKeys(keysToCheck, r)
 	if ids == nil {
 		return
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// NewRepairCommand returns the command "dcann passport repair" or "dcann org repair". Its last argument is "passport" or "org".
-func NewRepairCommand(s *program.Session, of string) *cobra.Command {
+// NewRepairCommand returns the command "dcann passport repair" or "dcann org repair". parentCommand is "passport" or "org".
+func NewRepairCommand(s *program.Session, parentCommand string) *cobra.Command {
 	change := signing.NewChange(s)
 	var choice KeyChoice
 	c := &cobra.Command{
@@ -38,12 +38,12 @@ the keys as with dcann passport recover.
 
 If the lost change replaced your only key, run the command with the old key, then with the new one.
 The exit code is 1 while resolvers would still reject the record, or a replaced first key is valid.`,
-		Example:     fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
+		Example:     fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", parentCommand),
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	s.Zone.AddTo(c.Flags())
 	choice.AddFlags(c.Flags())
-	own := of == "passport"
+	own := parentCommand == "passport"
 	if own {
 		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
 			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func NewCommand(s *program.Session, read board.ReadNodeFunc) *cobra.Command {
+func NewCommand(s *program.Session, readNode board.ReadNodeFunc) *cobra.Command {
 	return cli.NewGroupCommand("zone", "manage the root zone, the signed list of countries",
 		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
 is a directory of static files (TUF). A board signs it, and no member can sign it alone.
@@ -32,7 +32,7 @@ Each change takes three steps: write a proposal (init the first time, then propo
 members sign it, and publish it. A proposal is a single file, so it can travel on a USB stick with
 the zone's directory. Between changes, dcann zone keep must be running.`,
 		newKeyCommand(s), newInitCommand(s), newProposeCommand(s), newSignCommand(s), newPublishCommand(s),
-		newEntryCommand(s, read), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
+		newEntryCommand(s, readNode), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
 }
 
 func newKeyCommand(s *program.Session) *cobra.Command {

@@ -41,10 +41,10 @@ func DecodeFieldsForDisplay(r wire.Record) (s shownRecord) {
 	return s
 }
 
-// ShowRecord parses the identifier in arg, fetches its record with fetch, and prints it.
-func ShowRecord(ctx context.Context, s *program.Session, arg string,
+// ShowRecord parses recordID, fetches its record with fetch, and prints it.
+func ShowRecord(ctx context.Context, s *program.Session, recordID string,
 	fetch func(*client.Client, context.Context, registry.ID) (wire.Record, error)) error {
-	id, err := program.ParseID(arg)
+	id, err := program.ParseID(recordID)
 	if err != nil {
 		return err
 	}
@@ -63,20 +63,20 @@ func ShowRecord(ctx context.Context, s *program.Session, arg string,
 
 // StalenessWarnings returns the reasons why a resolver's response may be out of date. The proof may be nil, as it is in a node's
 // response.
-func StalenessWarnings(p *wire.Proof) (all []string) {
+func StalenessWarnings(p *wire.Proof) (warnings []string) {
 	if p == nil {
 		return nil
 	}
 	if p.Stale {
-		all = append(all, fmt.Sprintf("STALE as of %s: the resolver cannot reach its country", p.AsOf))
+		warnings = append(warnings, fmt.Sprintf("STALE as of %s: the resolver cannot reach its country", p.AsOf))
 	}
 	if p.Restarted != "" {
-		all = append(all, "a restore has ended the registry's log "+p.Restarted+", and may have lost changes")
+		warnings = append(warnings, "a restore has ended the registry's log "+p.Restarted+", and may have lost changes")
 	}
 	if p.ZoneStale {
-		all = append(all, "the root zone was not confirmed for over a day (zoneStale)")
+		warnings = append(warnings, "the root zone was not confirmed for over a day (zoneStale)")
 	}
-	return all
+	return warnings
 }
 
 // PrivateByDefaultNote is printed for a passport without public strands. The text is the same whether or not the holder has
@@ -179,9 +179,9 @@ func FormatOrganisationLine(r wire.Record) string {
 }
 
 // FormatKeyUses joins the uses of a key with commas.
-func FormatKeyUses(list []registry.Use) string {
-	texts := make([]string, len(list))
-	for i, u := range list {
+func FormatKeyUses(uses []registry.Use) string {
+	texts := make([]string, len(uses))
+	for i, u := range uses {
 		texts[i] = string(u)
 	}
 	return strings.Join(texts, ", ")

@@ -33,11 +33,11 @@ func ReadConfigFromFileOnly(path string) (node.Config, error) {
 	return s.Config, err
 }
 
-// InputFiles returns the files that a node reads according to the settings file at path, which must be absolute.
-func InputFiles(path string) ([]string, error) {
+// InputFiles returns the files that a node reads according to configFile, which must be an absolute path.
+func InputFiles(configFile string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	new(Settings).AddFlags(flags)
-	if err := settings.SetFromFile(flags, path); err != nil {
+	if err := settings.SetFromFile(flags, configFile); err != nil {
 		return nil, err
 	}
 
@@ -56,12 +56,12 @@ func ParseConfig(text io.Reader, path string) (node.Config, error) {
 	return s.Config, err
 }
 
-// BuildSettings creates a node's flags, calls set to assign their values, and returns the validated settings.
-func BuildSettings(set func(*pflag.FlagSet) error) (Settings, error) {
+// BuildSettings creates a node's flags, calls setFlagValues to assign their values, and returns the validated settings.
+func BuildSettings(setFlagValues func(*pflag.FlagSet) error) (Settings, error) {
 	var s Settings
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	s.AddFlags(flags)
-	if err := set(flags); err != nil {
+	if err := setFlagValues(flags); err != nil {
 		return s, err
 	}
 	config, err := s.NodeConfig()
