@@ -36,10 +36,10 @@ func (c AskContent) Sign(signer jws.Signer) (jws.Message, error) {
 
 // ParseAsk checks the size, form and signature of an Ask. [Ask.Check] then decides whether to serve it. The error's kind is
 // TooLarge, Invalid or BadSignature.
-func ParseAsk(raw []byte) (*Ask, error) {
+func ParseAsk(signedRequest []byte) (*Ask, error) {
 	a := new(Ask)
 	var err error
-	if a.Statement, err = parseStatement(raw, TypAsk, &a.AskContent); err != nil {
+	if a.Statement, err = parseStatement(signedRequest, TypAsk, &a.AskContent); err != nil {
 		return nil, err
 	}
 
@@ -67,18 +67,18 @@ func ParseAsk(raw []byte) (*Ask, error) {
 	return a, nil
 }
 
-// Check returns nil if the given country's registry may serve the Ask at the time now. inForce is the current record of a.Iss;
-// only its Rotation field is used. The error's kind is Invalid or Forbidden.
-func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
+// Check returns nil if the given country's registry may serve the Ask at the time now. issuerRecord is the current record of
+// a.Iss; only its Rotation field is used. The error's kind is Invalid or Forbidden.
+func (a *Ask) Check(servingCountry Country, now Millis, issuerRecord *Record) error {
 	skew := int64(askSkew / time.Second)
 	switch {
-	case a.Aud != country:
-		return invalid("the request is addressed (aud) to %s, but this is the registry of %s", a.Aud, country)
+	case a.Aud != servingCountry:
+		return invalid("the request is addressed (aud) to %s, but this is the registry of %s", a.Aud, servingCountry)
 	case a.Iat < now.Unix()-skew || a.Iat > now.Unix()+skew:
 		return invalid("the request's signing time iat is %d: expected at most %d s from the registry's time, %d: "+
 			"check your clock",
 			a.Iat, skew, now.Unix())
-	case !inForce.Entitled(a.Signer):
+	case !issuerRecord.Entitled(a.Signer):
 		return Errorf(Forbidden, "the request is signed with the wrong key, header.kid %s: expected a current rotation key of %s",
 			a.Signer, a.Iss)
 	}

@@ -95,18 +95,18 @@ type Bounds struct {
 	Retention Days      `json:"retention,omitzero"` // how long the company may keep what it has read
 }
 
-// AccreditedUses returns the uses that appear in both of two versions of an organisation's record. The argument inForce is the
-// current version, and the argument approved is the version that the last "active" status statement approved. Either may be nil.
-// Uses are compared with [Purpose.Equal]. The result shares memory with inForce.
+// AccreditedUses returns the uses that appear in both of two versions of an organisation's record. currentRecord is the
+// current version, and approvedRecord is the version that the last "active" status statement approved. Either may be nil.
+// Uses are compared with [Purpose.Equal]. The result shares memory with currentRecord.
 //
 // AccreditedUses ignores the organisation's status, although an accredited use is valid only while the status is OrgActive.
-func AccreditedUses(inForce, approved *Record) []Purpose {
-	if inForce == nil || approved == nil {
+func AccreditedUses(currentRecord, approvedRecord *Record) []Purpose {
+	if currentRecord == nil || approvedRecord == nil {
 		return nil
 	}
 	var both []Purpose
-	for _, u := range inForce.Uses {
-		if slices.ContainsFunc(approved.Uses, u.Equal) {
+	for _, u := range currentRecord.Uses {
+		if slices.ContainsFunc(approvedRecord.Uses, u.Equal) {
 			both = append(both, u)
 		}
 	}
@@ -114,9 +114,9 @@ func AccreditedUses(inForce, approved *Record) []Purpose {
 }
 
 // Equal reports whether two uses have the same purposes, classes and bounds, in any order.
-func (p Purpose) Equal(o Purpose) bool {
-	sameBounds := p.Max == o.Max || p.Max != nil && o.Max != nil && *p.Max == *o.Max
-	return sameBounds && sameSet(p.Purpose, o.Purpose) && sameSet(p.Class, o.Class)
+func (p Purpose) Equal(other Purpose) bool {
+	sameBounds := p.Max == other.Max || p.Max != nil && other.Max != nil && *p.Max == *other.Max
+	return sameBounds && sameSet(p.Purpose, other.Purpose) && sameSet(p.Class, other.Class)
 }
 
 func sameSet(a, b []string) bool {

@@ -15,10 +15,10 @@ func (h Home) Of(id ID) Country {
 }
 
 // Check returns a Misdirected error unless record id is currently registered in the given country.
-func (h Home) Check(id ID, here Country) error {
-	if c := h.Of(id); c != here {
+func (h Home) Check(id ID, expectedCountry Country) error {
+	if c := h.Of(id); c != expectedCountry {
 		return &Error{Kind: Misdirected, Country: c, Detail: fmt.Sprintf("%s belongs to country %s: this is the registry of %s",
-			id, c, here)}
+			id, c, expectedCountry)}
 	}
 	return nil
 }

@@ -80,8 +80,8 @@ func ParseID(s string) (ID, error) {
 	return ID(s), nil
 }
 
-// NewID returns the identifier of the record that the create operation op creates in country c.
-func NewID(c Country, op OpID) ID { return ID(idPrefix + string(c) + ":" + string(op)) }
+// NewID returns the identifier of the record that the operation createOp creates in country c.
+func NewID(c Country, createOp OpID) ID { return ID(idPrefix + string(c) + ":" + string(createOp)) }
 
 // Country returns the country where the record was created, or "" if id has the wrong length. The record may have moved since:
 // see [Home].

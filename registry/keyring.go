@@ -119,10 +119,10 @@ func (r *Replay) Keyring() Keyring {
 	return ring
 }
 
-// At returns the keys that may have signed a message with the date t. The date is the one that the signer states, as in a
+// At returns the keys that may have signed a message with the given date. The date is the one that the signer states, as in a
 // receipt.
-func (ring Keyring) At(t time.Time) Keyring {
-	at := MillisOf(t)
+func (ring Keyring) At(signedAt time.Time) Keyring {
+	at := MillisOf(signedAt)
 	return slices.DeleteFunc(slices.Clone(ring), func(s KeySpan) bool {
 		return at.Add(retirementLag) < s.From || !s.validBetween(at, at.Add(-retirementLag))
 	})
@@ -144,27 +144,27 @@ type Logged struct {
 	Carried bool // imported in a move: Time is the time of arrival, so only iat says when it was signed
 }
 
-// Logged describes how an acceptance of one of this passport's strands entered the log. The argument here is the country that
-// logged the acceptance, and t is the time of the log entry.
-func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
-	return Logged{Time: t, Abroad: a.Iss.Country() != here,
-		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == t })}
+// Logged describes how an acceptance of one of this passport's strands entered the log. logCountry is the country that
+// logged the acceptance, and loggedAt is the time of the log entry.
+func (l *Lineage) Logged(a *Acceptance, logCountry Country, loggedAt Millis) Logged {
+	return Logged{Time: loggedAt, Abroad: a.Iss.Country() != logCountry,
+		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == loggedAt })}
 }
 
 // Counts reports whether the acceptance is valid. It must be signed by a key in the ring, and that key must have been valid when
 // the acceptance was logged.
-func (ring Keyring) Counts(a *Acceptance, logged Logged) bool {
-	latest := logged.Time
-	earliest := logged.Time
-	if logged.Carried {
-		signed := Millis(min(a.Iat, logged.Time.Unix()) * 1000)
+func (ring Keyring) Counts(acceptance *Acceptance, whenLogged Logged) bool {
+	latest := whenLogged.Time
+	earliest := whenLogged.Time
+	if whenLogged.Carried {
+		signed := Millis(min(acceptance.Iat, whenLogged.Time.Unix()) * 1000)
 		latest = min(latest, signed.Add(widestSkew+time.Second))
 		earliest = signed.Add(-widestSkew)
 	}
-	if logged.Abroad || logged.Carried {
+	if whenLogged.Abroad || whenLogged.Carried {
 		earliest = earliest.Add(-retirementLag)
 	}
 	return slices.ContainsFunc(ring, func(s KeySpan) bool {
-		return s.ID == a.KeyID && s.validBetween(latest, earliest) && a.Verify(&Record{Keys: []Key{{ID: s.ID, Key: s.Key}}}) == nil
+		return s.ID == acceptance.KeyID && s.validBetween(latest, earliest) && acceptance.Verify(&Record{Keys: []Key{{ID: s.ID, Key: s.Key}}}) == nil
 	})
 }

@@ -313,29 +313,29 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 
 // FinalAt returns the last millisecond at which a stronger key can still undo an operation of the record, or false if no
 // operation can be undone. The time may be in the past, so callers should display it only if it is ahead of their clock.
-func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
+func (l *Lineage) FinalAt(recoveryWindow time.Duration) (Millis, bool) {
 	for s := range l.outranked() {
-		return s.Time.Add(window), true
+		return s.Time.Add(recoveryWindow), true
 	}
 	return 0, false
 }
 
 // Undoable returns the operations that some key can still undo at time now, oldest first. Undoing an operation may restore the
 // record at its Base.
-func (l *Lineage) Undoable(now Millis, window time.Duration) (some []EffectiveOperation) {
+func (l *Lineage) Undoable(now Millis, recoveryWindow time.Duration) (operations []EffectiveOperation) {
 	for s := range l.outranked() {
-		if now <= s.Time.Add(window) {
-			some = append(some, *s)
+		if now <= s.Time.Add(recoveryWindow) {
+			operations = append(operations, *s)
 		}
 	}
-	slices.Reverse(some)
-	return some
+	slices.Reverse(operations)
+	return operations
 }
 
 // OldestUndoable returns the first operation of Undoable, without building the list. ok is false if there is none.
-func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest EffectiveOperation, ok bool) {
+func (l *Lineage) OldestUndoable(now Millis, recoveryWindow time.Duration) (oldest EffectiveOperation, ok bool) {
 	for s := range l.outranked() {
-		if now <= s.Time.Add(window) {
+		if now <= s.Time.Add(recoveryWindow) {
 			oldest = *s
 			ok = true
 		}

@@ -25,28 +25,30 @@ func checkOf(key jws.Multikey, text []byte) (check [sha256.Size]byte) {
 	return check
 }
 
-// ParseRemembering is like Parse, but skips the checks if m records that the operation has passed them. m may be nil.
-func (r *Replay) ParseRemembering(raw []byte, m Memory) (*Operation, error) {
-	if m == nil {
-		return r.Parse(raw)
+// ParseRemembering is like Parse, but skips the checks if checkCache records that the operation has passed them. checkCache may
+// be nil.
+func (r *Replay) ParseRemembering(signedOp []byte, checkCache Memory) (*Operation, error) {
+	if checkCache == nil {
+		return r.Parse(signedOp)
 	}
 
-	check := checkOf("", raw)
-	if m.Has(check) {
-		return ReplayOperation(raw)
+	check := checkOf("", signedOp)
+	if checkCache.Has(check) {
+		return ReplayOperation(signedOp)
 	}
-	op, err := r.Parse(raw)
+	op, err := r.Parse(signedOp)
 	if err == nil && op.signature == nil {
-		m.Add(check)
+		checkCache.Add(check)
 	}
 	return op, err
 }
 
-// ParseAcceptanceRemembering is like ParseAcceptance, but the result caches successful signature checks in m. m may be nil.
-func ParseAcceptanceRemembering(raw []byte, m Memory) (*Acceptance, error) {
-	a, err := ParseAcceptance(raw)
+// ParseAcceptanceRemembering is like ParseAcceptance, but the result caches successful signature checks in checkCache, which may
+// be nil.
+func ParseAcceptanceRemembering(signedAcceptance []byte, checkCache Memory) (*Acceptance, error) {
+	a, err := ParseAcceptance(signedAcceptance)
 	if err == nil {
-		a.memory = m
+		a.memory = checkCache
 	}
 	return a, err
 }

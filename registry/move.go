@@ -57,14 +57,14 @@ func (l *Lineage) closedMoves() []Move {
 	return l.Moves[:n:n]
 }
 
-// After returns a Home that is like h, but also reflects the moves in one record's lineage, l. l can be nil.
-func (h Home) After(l *Lineage) Home {
-	moves := l.closedMoves()
+// After returns a Home that is like h, but also reflects the moves in one record's lineage. movedRecord can be nil.
+func (h Home) After(movedRecord *Lineage) Home {
+	moves := movedRecord.closedMoves()
 	if moves == nil {
 		return h
 	}
 	return func(id ID) Country {
-		if id == l.ID {
+		if id == movedRecord.ID {
 			return moves[len(moves)-1].To
 		}
 		return h.Of(id)
@@ -89,15 +89,15 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 }
 
 // Close returns the lineage after the source registry has closed a moving passport at time now. The error's kind is Conflict.
-func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
+func (l *Lineage) Close(now Millis, recoveryWindow time.Duration) (Lineage, error) {
 	if !l.Leaving() {
 		return Lineage{}, Errorf(Conflict, "the passport is not moving to another country: without a transfer operation, "+
 			"it cannot be marked as moved")
 	}
-	if now <= l.Updated.Add(window) {
+	if now <= l.Updated.Add(recoveryWindow) {
 		return Lineage{}, Errorf(Conflict,
 			"the passport cannot be closed as moved abroad yet, because its transfer is not final: a transfer can be undone for %s",
-			window)
+			recoveryWindow)
 	}
 
 	next := *l
@@ -166,10 +166,10 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 	return a, nil
 }
 
-// CheckSigner checks that the arrival has a valid signature by one of the keys in rotation. The error's kind is Forbidden or
+// CheckSigner checks that the arrival has a valid signature by one of rotationKeys. The error's kind is Forbidden or
 // BadSignature.
-func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
-	if !slices.Contains(rotation, a.Signer) {
+func (a *Arrival) CheckSigner(rotationKeys []jws.Multikey) error {
+	if !slices.Contains(rotationKeys, a.Signer) {
 		return Errorf(Forbidden, "the passport's arrival statement is signed by %s: "+
 			"expected a rotation key listed in its transfer operation", a.Signer)
 	}
@@ -220,12 +220,12 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	return next, nil
 }
 
-// Source returns the source country of the move l.Moves[n].
-func (l *Lineage) Source(n int) Country {
-	if n == 0 {
+// Source returns the source country of the move l.Moves[moveIndex].
+func (l *Lineage) Source(moveIndex int) Country {
+	if moveIndex == 0 {
 		return l.ID.Country()
 	}
-	return l.Moves[n-1].To
+	return l.Moves[moveIndex-1].To
 }
 
 // Step is one log entry in a passport's history, which can span the logs of several countries.

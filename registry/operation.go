@@ -80,7 +80,7 @@ func parseMultikey(k jws.Multikey) (jws.PublicKey, error) { return jws.ParseMult
 // ReplayOperation parses an operation without checking its signature, its keys, or most values in its record and strands. Use it
 // for operations that were already checked, such as those in the Raft log or the state. With untrusted input, use it only to find
 // the record's ID, and then call ParseOperation. The error's kind is TooLarge or Invalid.
-func ReplayOperation(raw []byte) (*Operation, error) { return parse(raw) }
+func ReplayOperation(checkedOp []byte) (*Operation, error) { return parse(checkedOp) }
 
 func parse(raw []byte) (*Operation, error) {
 	if len(raw) > MaxOperation {
@@ -127,12 +127,12 @@ func build(msg jws.Message, disclosures []byte) (*Operation, error) {
 	return op, nil
 }
 
-func (op *Operation) ReplayDisclosures(rest []byte) error {
-	if len(rest) == 0 {
+func (op *Operation) ReplayDisclosures(encodedDisclosures []byte) error {
+	if len(encodedDisclosures) == 0 {
 		return nil
 	}
 
-	texts := strings.Split(string(rest[:len(rest)-1]), "~")
+	texts := strings.Split(string(encodedDisclosures[:len(encodedDisclosures)-1]), "~")
 	if op.Record == nil || op.Record.Kind != Passport || len(texts) > len(op.Record.Strands) {
 		return invalid("operation has %d strand descriptions (disclosures): more than its record has strand digests", len(texts))
 	}

@@ -29,13 +29,13 @@ type Accreditation struct {
 	Seq uint64
 }
 
-// EffectiveStatus derives an organisation's status from this accreditation and from the organisation's current record, inForce.
-// The argument "named" is the record of the operation whose seq is a.Seq, or nil if the organisation was never active.
-func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
+// EffectiveStatus derives an organisation's status from this accreditation and from the organisation's current record.
+// approvedRecord is the record of the operation whose seq is a.Seq, or nil if the organisation was never active.
+func (a Accreditation) EffectiveStatus(currentRecord, approvedRecord *Record) OrgStatus {
 	switch {
 	case a.Status == OrgSuspended || a.Status == OrgRevoked:
 		return a.Status
-	case a.Status == OrgActive && named != nil && named.SameIdentity(inForce):
+	case a.Status == OrgActive && approvedRecord != nil && approvedRecord.SameIdentity(currentRecord):
 		return OrgActive
 	}
 	return OrgPending
@@ -152,34 +152,34 @@ type ProviderView struct {
 	Endpoints []Endpoint
 }
 
-// Withhold returns the reason to withhold a strand's endpoints, or "" to show them. The argument "accepted" is nil if the
+// Withhold returns the reason to withhold a strand's endpoints, or "" to show them. acceptance is nil if the
 // provider has neither accepted nor withdrawn. Reasons that concern the provider come before those that concern the acceptance,
 // because an unknown provider cannot accept anything.
-func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
+func Withhold(acceptance *AcceptanceState, provider ProviderView) Withheld {
 	switch {
-	case p.Foreign && accepted == nil:
+	case provider.Foreign && acceptance == nil:
 		return NotAccepted
-	case p.Foreign && !accepted.Accepted:
+	case provider.Foreign && !acceptance.Accepted:
 		return Withdrawn
-	case p.Foreign:
+	case provider.Foreign:
 		return ProviderForeign
-	case !p.Reachable:
+	case !provider.Reachable:
 		return CountryUnreachable
-	case !p.Known:
+	case !provider.Known:
 		return ProviderUnknown
-	case p.OrgStatus == OrgRevoked: // checked before Status, so that a deactivation does not hide the revocation
+	case provider.OrgStatus == OrgRevoked: // checked before Status, so that a deactivation does not hide the revocation
 		return ProviderRevoked
-	case p.Status != Active:
+	case provider.Status != Active:
 		return ProviderDeactivated
-	case p.OrgStatus == OrgSuspended:
+	case provider.OrgStatus == OrgSuspended:
 		return ProviderSuspended
-	case p.OrgStatus != OrgActive:
+	case provider.OrgStatus != OrgActive:
 		return ProviderPending
-	case len(p.Endpoints) == 0:
+	case len(provider.Endpoints) == 0:
 		return ProviderUnknown
-	case accepted == nil:
+	case acceptance == nil:
 		return NotAccepted
-	case !accepted.Accepted:
+	case !acceptance.Accepted:
 		return Withdrawn
 	}
 	return ""

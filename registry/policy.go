@@ -50,13 +50,13 @@ func DefaultPolicy(country Country) Policy {
 // Window returns the recovery window: how long an operation can be undone.
 func (p *Policy) Window() time.Duration { return time.Duration(p.RecoveryWindow) * time.Second }
 
-// Restricts reports whether key is a restricted accreditation key, meaning that it is also listed in Service. A registry does not
+// Restricts reports whether accreditationKey is restricted, meaning that it is also listed in Service. A registry does not
 // let such a key revoke an organisation, raise an organisation's epoch or sign a policy. Verifiers treat it like any other
 // accreditation key.
 //
 // If all accreditation keys are listed in Service, none is restricted, because otherwise nobody could sign the next policy.
-func (p *Policy) Restricts(key jws.Multikey) bool {
-	if !slices.Contains(p.Accreditation, key) || !slices.Contains(p.Service, key) {
+func (p *Policy) Restricts(accreditationKey jws.Multikey) bool {
+	if !slices.Contains(p.Accreditation, accreditationKey) || !slices.Contains(p.Service, accreditationKey) {
 		return false
 	}
 	return slices.ContainsFunc(p.Accreditation, func(other jws.Multikey) bool { return !slices.Contains(p.Service, other) })
@@ -125,13 +125,13 @@ func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 }
 
 // CheckAgain checks a resubmission of a policy that was accepted earlier. It verifies the signature, because p.Name is a hash of
-// the content only. It does not check the signer, which was authorised when the policy was accepted. inForce is the current
-// policy version. The error's kind is Invalid, BadSignature, or Conflict if p is not that version.
-func (p *SignedPolicy) CheckAgain(inForce uint64) error {
-	if p.signature == nil && p.Version != inForce {
+// the content only. It does not check the signer, which was authorised when the policy was accepted. currentVersion is the current
+// policy's. The error's kind is Invalid, BadSignature, or Conflict if p is not that version.
+func (p *SignedPolicy) CheckAgain(currentVersion uint64) error {
+	if p.signature == nil && p.Version != currentVersion {
 		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force; "+
 			"a new policy must have version %d",
-			p.Version, inForce, inForce+1)
+			p.Version, currentVersion, currentVersion+1)
 	}
 	return p.signature
 }

@@ -58,14 +58,14 @@ func NewReplay(p *Policy) *Replay {
 	}
 }
 
-// ReplayPast returns an empty history for replaying objects that the country's registry has already accepted. p is the current
-// policy, whose limits may differ from those under which the objects were accepted. The history therefore does not enforce quotas
+// ReplayPast returns an empty history for replaying objects that the country's registry has already accepted. The limits of
+// currentPolicy may differ from those under which the objects were accepted. The history therefore does not enforce quotas
 // or clock skew, and does not compare strand IDs with stored disclosures.
-func ReplayPast(country Country, p Policy) *Replay {
-	p.Country = country
+func ReplayPast(country Country, currentPolicy Policy) *Replay {
+	currentPolicy.Country = country
 	r := NewReplay(nil)
 	r.past = true
-	r.SetPolicy(&p)
+	r.SetPolicy(&currentPolicy)
 	return r
 }
 
@@ -95,8 +95,8 @@ func (r *Replay) Clone() *Replay {
 
 // Parse is like ParseOperation, but faster for successive operations of one history, because r caches the public keys that it has
 // validated.
-func (r *Replay) Parse(raw []byte) (*Operation, error) {
-	return parseOperation(raw, func(k jws.Multikey) (jws.PublicKey, error) {
+func (r *Replay) Parse(signedOp []byte) (*Operation, error) {
+	return parseOperation(signedOp, func(k jws.Multikey) (jws.PublicKey, error) {
 		if key, ok := r.keys[k]; ok {
 			return key, nil
 		}
@@ -133,9 +133,9 @@ func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
 // Window returns the recovery window: how long an operation can be undone.
 func (r *Replay) Window() time.Duration { return r.policy.Window() }
 
-// Check validates op as the next operation, without applying it. Unlike Apply, it rejects an operation that was already accepted.
-func (r *Replay) Check(op *Operation, now Millis) error {
-	_, _, err := r.check(op, now)
+// Check validates the next operation, without applying it. Unlike Apply, it rejects an operation that was already accepted.
+func (r *Replay) Check(nextOp *Operation, now Millis) error {
+	_, _, err := r.check(nextOp, now)
 	return err
 }
 

@@ -36,16 +36,16 @@ func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	return uint64(i), r.operations[i].Operation.Record, nil
 }
 
-// ApplyAcceptance validates the acceptance a by the rules in registry/DESIGN.md, and applies it. provider is the history of the
+// ApplyAcceptance validates the acceptance a by the rules in registry/DESIGN.md, and applies it. providerHistory belongs to the
 // provider that signed it, and must not be nil. On error, r is unchanged, and the error has one of the kinds that
 // AcceptanceState.Check lists.
-func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (Outcome, error) {
+func (r *Replay) ApplyAcceptance(a *Acceptance, providerHistory *Replay, now Millis) (Outcome, error) {
 	if err := r.home.After(r.lineage).Check(a.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
 
-	env := AcceptanceEnv{Home: r.home, Now: now, Policy: r.policy, Passport: r.lineage, Provider: provider.lineage,
-		ProviderRecord: provider.InForce()}
+	env := AcceptanceEnv{Home: r.home, Now: now, Policy: r.policy, Passport: r.lineage, Provider: providerHistory.lineage,
+		ProviderRecord: providerHistory.InForce()}
 	env.Signature = a.Verify(env.ProviderRecord)
 	if first, ok := r.known[a.Name]; ok && env.Signature == nil {
 		first.Known = true

@@ -71,10 +71,10 @@ func ParseStatus(raw []byte) (*StatusStatement, error) {
 }
 
 // ReplayStatus parses a status statement that was already validated. Like ReplayOperation, it does not check the signature.
-func ReplayStatus(raw []byte) (*StatusStatement, error) {
+func ReplayStatus(checkedStatement []byte) (*StatusStatement, error) {
 	s := new(StatusStatement)
 	var err error
-	if s.Statement, err = parseStatement(raw, TypStatus, &s.StatusContent); err != nil {
+	if s.Statement, err = parseStatement(checkedStatement, TypStatus, &s.StatusContent); err != nil {
 		return nil, err
 	}
 	s.Signer = jws.Multikey(s.message.Header().Kid)
@@ -264,10 +264,10 @@ func (a *Acceptance) Verify(provider *Record) error {
 //
 // This is the rule below cluster version 7. Later versions use [Keyring.Counts], which also covers keys that are no longer
 // listed.
-func (a *Acceptance) Stands(provider *Record, logged Millis) (bool, error) {
-	if err := a.Verify(provider); err != nil {
+func (a *Acceptance) Stands(providerRecord *Record, loggedAt Millis) (bool, error) {
+	if err := a.Verify(providerRecord); err != nil {
 		return false, err
 	}
-	key, _ := provider.Key(a.KeyID)
-	return key.Retired == nil || logged.Unix() < *key.Retired, nil
+	key, _ := providerRecord.Key(a.KeyID)
+	return key.Retired == nil || loggedAt.Unix() < *key.Retired, nil
 }

@@ -40,13 +40,13 @@ func (r RoleVersion) valid() bool {
 	return r.Version > 0 && len(r.SHA256) == 64 && strings.Trim(r.SHA256, "0123456789abcdef") == ""
 }
 
-// Contradicts reports whether z and o have different hashes for the same version of a file.
-func (z ZoneVersion) Contradicts(o ZoneVersion) bool {
-	return z.Root.Version == o.Root.Version && z.Root != o.Root || z.Targets.Version == o.Targets.Version && z.Targets != o.Targets
+// Contradicts reports whether z and other have different hashes for the same version of a file.
+func (z ZoneVersion) Contradicts(other ZoneVersion) bool {
+	return z.Root.Version == other.Root.Version && z.Root != other.Root || z.Targets.Version == other.Targets.Version && z.Targets != other.Targets
 }
 
-// After reports whether z is newer than o: at least one file has a higher version, none has a lower one, and the two do not
+// After reports whether z is newer than other: at least one file has a higher version, none has a lower one, and the two do not
 // contradict each other.
-func (z ZoneVersion) After(o ZoneVersion) bool {
-	return z != o && !z.Contradicts(o) && z.Root.Version >= o.Root.Version && z.Targets.Version >= o.Targets.Version
+func (z ZoneVersion) After(other ZoneVersion) bool {
+	return z != other && !z.Contradicts(other) && z.Root.Version >= other.Root.Version && z.Targets.Version >= other.Targets.Version
 }

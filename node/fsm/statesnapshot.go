@@ -46,25 +46,25 @@ type StateSnapshot struct {
 // Close removes the snapshot from the disk.
 func (s *StateSnapshot) Close() error { return s.cleanup() }
 
-// OpenStateSnapshot takes a snapshot of st, and fills in the rest of the header h from that snapshot. The snapshot consists of
-// hard links, so it costs only a flush. The optional check callback is called with the snapshot. If the callback fails,
+// OpenStateSnapshot takes a snapshot of st, and fills in the rest of the header from that snapshot. The snapshot consists of
+// hard links, so it costs only a flush. The optional callback is called with the snapshot. If the callback fails,
 // OpenStateSnapshot removes the snapshot and returns the error.
-func OpenStateSnapshot(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*StateSnapshot, error) {
-	return OpenStateSnapshotContext(context.Background(), st, d, h, func(_ context.Context, snapshot *state.Store) error {
-		if check == nil {
+func OpenStateSnapshot(st *state.Store, d *Dir, header archive.Header, checkSnapshot func(*state.Store) error) (*StateSnapshot, error) {
+	return OpenStateSnapshotContext(context.Background(), st, d, header, func(_ context.Context, snapshot *state.Store) error {
+		if checkSnapshot == nil {
 			return nil
 		}
-		return check(snapshot)
+		return checkSnapshot(snapshot)
 	})
 }
 
-// OpenStateSnapshotContext is like OpenStateSnapshot, but requires the check callback. The callback's context ends with ctx, or
+// OpenStateSnapshotContext is like OpenStateSnapshot, but requires the callback. The callback's context ends with ctx, or
 // when the snapshot expires (Dir.ExpireSnapshots).
 func OpenStateSnapshotContext(
-	ctx context.Context, st *state.Store, d *Dir, h archive.Header, check func(context.Context, *state.Store) error,
+	ctx context.Context, st *state.Store, d *Dir, header archive.Header, checkSnapshot func(context.Context, *state.Store) error,
 ) (*StateSnapshot, error) {
 	purpose := "another node"
-	if h.Kind == "backup" {
+	if header.Kind == "backup" {
 		purpose = purposeBackup
 	}
 	snapshot, expiry, err := d.takeSnapshot(st, purpose)
@@ -74,14 +74,14 @@ func OpenStateSnapshotContext(
 
 	// Read the header's values from the snapshot and not from st, which keeps applying entries in the meantime.
 	err = d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
-		describe(&h, copied)
-		return check(ctx, copied)
+		describe(&header, copied)
+		return checkSnapshot(ctx, copied)
 	})
 	if err != nil {
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 
-	source, err := archive.NewSourceDir(d.fs, snapshot.path, h)
+	source, err := archive.NewSourceDir(d.fs, snapshot.path, header)
 	if err != nil {
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}

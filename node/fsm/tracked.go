@@ -107,10 +107,10 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 // snapshot's reader gets an error, and the files are removed soon after. ExpireSnapshots returns the expired snapshots.
 //
 // It also retries failed removals, and returns their errors. d may be nil.
-func (d *Dir) ExpireSnapshots(erasure uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
+func (d *Dir) ExpireSnapshots(erasureIndex uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
 	isOverdue := func(s *trackedSnapshot) bool {
 		beingRead := s.expire != nil && !s.unused
-		return beingRead && s.ScrubbedIndex < erasure && time.Since(s.Created) > maxAge
+		return beingRead && s.ScrubbedIndex < erasureIndex && time.Since(s.Created) > maxAge
 	}
 	for _, snapshot := range d.selectSnapshots(isOverdue) {
 		snapshot.expire(errExpired)

@@ -19,7 +19,7 @@ import (
 // witnesses whether they have cosigned a checkpoint that its own log does not contain. If so, the registry has lost entries, and
 // signing would fork the log. A witness's report of such a checkpoint is called an objection.
 
-// LogConfirmationRequest is the input of Witnesses.ConfirmLogIsCurrent.
+// LogConfirmationRequest is the input of WitnessClient.ConfirmLogIsCurrent.
 type LogConfirmationRequest struct {
 	Next          proof.Checkpoint // the checkpoint that the leader wants to sign
 	MaxSignedSize int64            // the largest size that an earlier leader can have signed
@@ -49,20 +49,20 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
 // calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are recorded
 // as objections. The caller must check ws.Objections before it signs.
-func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationRequest) error {
+func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogConfirmationRequest) error {
 	type answer struct {
 		name string
 		err  error
 	}
 
-	all := ws.trust.Witnesses(q.Next.Origin)
+	all := ws.trust.Witnesses(request.Next.Origin)
 	answers := make(chan answer, len(all))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	pending := CosigningRound{trust: ws.trust, began: time.Now(), working: map[string]time.Duration{}}
 	for _, w := range all {
 		pending.working[w.Name] = time.Duration(ws.states[w.Name].secondQuorumTimeout.Load())
-		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
+		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, request)} })
 	}
 
 	agree := map[string]bool{} // whether each witness, by name, has confirmed the log
@@ -86,8 +86,8 @@ func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmat
 
 	// ws.ahead holds a checkpoint that a witness presented, in this call or an earlier one, and that the log lacked then. Look
 	// for it in the log again: another leader may have signed it, and this node may have received the entries since.
-	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
-		lacks, err := q.lacks(*c)
+	if c := ws.ahead.Load(); c != nil && c.Origin == request.Next.Origin {
+		lacks, err := request.lacks(*c)
 		if err != nil {
 			return err
 		}
@@ -99,20 +99,20 @@ func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmat
 
 	if !ws.trust.IsFirstQuorum(agree) {
 		return fmt.Errorf("too few witnesses have confirmed that they never saw a longer log than this one, of %d entries%s",
-			q.Next.Size, failures)
+			request.Next.Size, failures)
 	}
 	return nil
 }
 
 // CopyStateFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
 // presented, and the Retry-After pauses. The argument is the client that ws replaces, and can be nil.
-func (ws *WitnessClient) CopyStateFrom(before *WitnessClient) {
-	if before == nil {
+func (ws *WitnessClient) CopyStateFrom(oldClient *WitnessClient) {
+	if oldClient == nil {
 		return
 	}
 
-	ws.ahead.Store(before.ahead.Load())
-	for name, a := range before.states {
+	ws.ahead.Store(oldClient.ahead.Load())
+	for name, a := range oldClient.states {
 		if ws.states[name] != nil {
 			ws.states[name].pauseEnd.Store(a.pauseEnd.Load())
 		}
@@ -271,19 +271,19 @@ func (ws *WitnessClient) Objections() []Objection {
 }
 
 // ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores
-// a witness while its objection is overruled. Once the objection has ended, a new one blocks signing again. The first argument is
-// the node's objection store. Any error comes from Objections.Add.
-func (ws *WitnessClient) ExpireOverruledObjections(kept *ObjectionStore, origin string) error {
+// a witness while its objection is overruled. Once the objection has ended, a new one blocks signing again. Any error comes from
+// ObjectionStore.Add.
+func (ws *WitnessClient) ExpireOverruledObjections(store *ObjectionStore, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 
 	var ended []Objection
-	for _, o := range kept.ForOrigin(origin) {
+	for _, o := range store.ForOrigin(origin) {
 		if o.Overruled && ws.cosigned[o.Key] == origin {
 			ws.objections = slices.DeleteFunc(ws.objections, o.same) // if kept, it would count as a new objection
 			o.Ended = true
 			ended = append(ended, o)
 		}
 	}
-	return kept.Add(ended...)
+	return store.Add(ended...)
 }

@@ -145,13 +145,13 @@ func (s *ObjectionStore) Active(origin string, received ...Objection) []Objectio
 	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add stores objections, which come from Objections.Active or from another node. If it returns nil, all objections added so far
+// Add stores objections, which come from Active or from another node. If it returns nil, all objections added so far
 // are on disk.
-func (s *ObjectionStore) Add(more ...Objection) error {
+func (s *ObjectionStore) Add(newObjections ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if all := merge(s.all, more...); !slices.Equal(all, s.all) {
+	if all := merge(s.all, newObjections...); !slices.Equal(all, s.all) {
 		s.all = all
 		s.dirty = true
 	}

@@ -31,8 +31,8 @@ type CosigningRound struct {
 //
 // Wait waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete it,
 // so that an outage there does not delay clients that need only the first.
-func (r *CosigningRound) Wait(ctx context.Context) (cosigned string, signers map[string]bool) {
-	cosigned = r.checkpoint.Note
+func (r *CosigningRound) Wait(ctx context.Context) (cosignedCheckpoint string, signers map[string]bool) {
+	cosignedCheckpoint = r.checkpoint.Note
 	signers = map[string]bool{}
 	failures := map[string]int{}
 	var stragglersEnd time.Time
@@ -47,14 +47,14 @@ func (r *CosigningRound) Wait(ctx context.Context) (cosigned string, signers map
 				wait = time.Until(stragglersEnd)
 			}
 			if wait <= 0 {
-				return cosigned, signers
+				return cosignedCheckpoint, signers
 			}
 			timeout = time.After(wait)
 		}
 
 		select {
 		case s := <-r.answers:
-			cosigned += s.line
+			cosignedCheckpoint += s.line
 			signers[s.name] = timely(s.at, r.checkpoint)
 			delete(r.awaited, s.name)
 			if s.line == "" {
@@ -65,7 +65,7 @@ func (r *CosigningRound) Wait(ctx context.Context) (cosigned string, signers map
 			}
 		case <-timeout:
 		case <-ctx.Done():
-			return cosigned, signers
+			return cosignedCheckpoint, signers
 		}
 	}
 }

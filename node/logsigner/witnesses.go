@@ -75,9 +75,9 @@ type witnessState struct {
 }
 
 // CheckWitnesses returns an error of kind Invalid if the witnesses in trust cannot form the quorum for this host's log.
-func CheckWitnesses(trust *proof.Trust, host string) error {
+func CheckWitnesses(trust *proof.Trust, originHost string) error {
 	names := map[string]bool{}
-	for _, w := range trust.Witnesses(host) {
+	for _, w := range trust.Witnesses(originHost) {
 		if !isHTTPURL(w.URL) {
 			return registry.Errorf(registry.Invalid,
 				"witness %s has the address %.80q: expected https://… or http://… at the end of its line", w.Name, w.URL)
@@ -88,7 +88,7 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
 		return registry.Errorf(registry.Invalid, "the trust file lists %d witnesses that count for this log: expected 1 to %d, "+
 			"and enough for the quorum in the trust file. Witnesses must be independent, "+
-			"so one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
+			"so one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, originHost)
 	}
 	return nil
 }
@@ -101,9 +101,9 @@ func isHTTPURL(address string) bool {
 	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. transport can be nil. notify receives messages
-// for the operator, from any goroutine.
-func NewWitnessClient(trust *proof.Trust, transport http.RoundTripper, notify func(string)) *WitnessClient {
+// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. transport can be nil. Any goroutine may call
+// notifyOperator.
+func NewWitnessClient(trust *proof.Trust, transport http.RoundTripper, notifyOperator func(string)) *WitnessClient {
 	if transport == nil {
 		standard := client.NewTransport()
 		standard.MaxResponseHeaderBytes = wire.MaxHeaderBytes
@@ -112,7 +112,7 @@ func NewWitnessClient(trust *proof.Trust, transport http.RoundTripper, notify fu
 
 	ws := &WitnessClient{
 		trust: trust, transport: transport, endRound: func() {},
-		Event:  func(_ event.Kind, what string, _ ...any) { notify(what) },
+		Event:  func(_ event.Kind, what string, _ ...any) { notifyOperator(what) },
 		states: map[string]*witnessState{}, cosigned: map[string]string{}, failures: map[string]error{},
 	}
 	for _, w := range trust.Witnesses("") { // all witnesses, for any log
@@ -333,10 +333,10 @@ func (ws *WitnessClient) HasWorkingQuorum() bool {
 }
 
 // Failure returns the error of the last request to the named witness, or nil. Any goroutine may call it.
-func (ws *WitnessClient) Failure(name string) error {
+func (ws *WitnessClient) Failure(witnessName string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	return ws.failures[name]
+	return ws.failures[witnessName]
 }
 
 // timely reports whether a cosignature's time is within proof.MaxSkew of the checkpoint's.

@@ -144,19 +144,19 @@ func decodeRefusal(reason string) error {
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in http://n2/path. The
-// scheme is http, because the mesh does the TLS. The address callback returns where a node listens, or false if that is not
+// scheme is http, because the mesh does the TLS. The callback returns where a node listens, or false if that is not
 // known.
 //
 // Connections are reused. At most CallsPerNode are open to one node, and further calls wait. Only the request's context limits
 // how long a response may take.
-func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)) http.RoundTripper {
+func (m *Mesh) RoundTripper(addressOfNode func(name string) (hostport string, ok bool)) http.RoundTripper {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, hostport string) (net.Conn, error) {
 			name, _, err := net.SplitHostPort(hostport) // net/http has added a default port to the name
 			if err != nil {
 				return nil, err
 			}
-			where, ok := address(name)
+			where, ok := addressOfNode(name)
 			if !ok {
 				return nil, cause.AddressUnknown.Errorf("the address of node %s is not known", name)
 			}

@@ -123,8 +123,8 @@ func (a *Authority) PEM() (cert, key []byte, err error) {
 // Its first DNS name is the node's name. Each host is added as a further DNS name, or as an IP address.
 //
 // The certificate is valid for the given duration from now, but it never outlives the authority's own certificate.
-func (a *Authority) Issue(name string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {
-	if err := checkName(name); err != nil {
+func (a *Authority) Issue(nodeName string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {
+	if err := checkName(nodeName); err != nil {
 		return nil, nil, err
 	}
 
@@ -139,12 +139,12 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 	if !notAfter.After(now) {
 		return nil, nil, fmt.Errorf("certificate for %s would expire on %s, "+
 			"before it becomes valid (the authority's certificate expires on %s)",
-			name, notAfter.UTC().Format(time.RFC3339), a.cert.NotAfter.UTC().Format(time.RFC3339))
+			nodeName, notAfter.UTC().Format(time.RFC3339), a.cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 
 	template := &x509.Certificate{
-		Subject:     pkix.Name{CommonName: name},
-		DNSNames:    []string{name},
+		Subject:     pkix.Name{CommonName: nodeName},
+		DNSNames:    []string{nodeName},
 		NotBefore:   notBefore,
 		NotAfter:    notAfter,
 		KeyUsage:    x509.KeyUsageDigitalSignature,
@@ -164,7 +164,7 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 	}
 	cert, err := sign(template, a.cert, key, a.key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("certificate for %s: %w", name, err)
+		return nil, nil, fmt.Errorf("certificate for %s: %w", nodeName, err)
 	}
 	if keyPEM, err = keyToPEM(key); err != nil {
 		return nil, nil, err

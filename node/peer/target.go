@@ -8,7 +8,7 @@ import (
 
 // RaftAddress returns the address that the Raft stream layer dials, in the form "n2=host:port". It validates neither argument;
 // Dial returns an error if they are wrong.
-func RaftAddress(name, hostport string) string { return name + "=" + hostport }
+func RaftAddress(nodeName, hostport string) string { return nodeName + "=" + hostport }
 
 // parseRaftAddress splits and validates an address from RaftAddress.
 func parseRaftAddress(target string) (name, hostport string, err error) {

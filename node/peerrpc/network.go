@@ -53,7 +53,7 @@ type Network interface {
 
 // Handler handles a call from another node. It receives the caller's name, which the network has authenticated. A Handler must be
 // safe for concurrent use.
-type Handler func(ctx context.Context, from, method string, request []byte) (reply []byte, err error)
+type Handler func(ctx context.Context, fromNode, method string, request []byte) (reply []byte, err error)
 
 // Links are a node's connections to the others. All methods are safe for concurrent use.
 type Links interface {

@@ -17,7 +17,7 @@ type AddNodesPlan struct {
 
 // PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. dir must be
 // absolute.
-func PlanAddNodes(env Dependencies, dir string, added []Node, options NodeOptions) (*AddNodesPlan, error) {
+func PlanAddNodes(env Dependencies, dir string, newNodes []Node, options NodeOptions) (*AddNodesPlan, error) {
 	d, err := Open(env, dir)
 	if err != nil {
 		return nil, err
@@ -33,18 +33,18 @@ func PlanAddNodes(env Dependencies, dir string, added []Node, options NodeOption
 	if err := d.apply(options); err != nil {
 		return nil, err
 	}
-	if err := checkInheritedKeys(env, voters, d.members, d.inheritedKeys(added, options)); err != nil {
+	if err := checkInheritedKeys(env, voters, d.members, d.inheritedKeys(newNodes, options)); err != nil {
 		return nil, err
 	}
 
 	for _, m := range d.members {
 		d.plan = append(d.plan, m.Node)
 	}
-	d.plan = append(d.plan, added...)
+	d.plan = append(d.plan, newNodes...)
 	if err := checkPlan(d.plan); err != nil {
 		return nil, err
 	}
-	return &AddNodesPlan{Cluster: d, added: added, voters: voters}, nil
+	return &AddNodesPlan{Cluster: d, added: newNodes, voters: voters}, nil
 }
 
 // VoterConfigFile returns the settings file of an existing voter. The operator can join the new nodes through that voter.

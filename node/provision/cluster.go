@@ -47,7 +47,7 @@ func newCluster(env Dependencies, dir string) *ClusterDir {
 }
 
 // ConfigFile returns the absolute path of a node's settings file.
-func (d *ClusterDir) ConfigFile(name string) string { return d.path(name, nodeFile) }
+func (d *ClusterDir) ConfigFile(nodeName string) string { return d.path(nodeName, nodeFile) }
 
 // logKey returns the verifier key of the registry's first log, in the format of trust files.
 func (d *ClusterDir) logKey() (string, error) {
@@ -75,8 +75,8 @@ func (d *ClusterDir) publishedTrust() []byte {
 }
 
 // IsFounder reports whether the named node is a founding member, listed in the 'node' setting. Any other node has to join.
-func (d *ClusterDir) IsFounder(name string) bool {
-	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == name })
+func (d *ClusterDir) IsFounder(nodeName string) bool {
+	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == nodeName })
 }
 
 // SecretFileNames lists, as a phrase for messages, the files that must never be copied to a node.

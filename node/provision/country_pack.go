@@ -72,8 +72,8 @@ type ServerArchives struct {
 }
 
 // BuildArchives copies the published zone's root file to each node's directory, and then validates the node's settings file with
-// the check callback. It returns the archives without writing them.
-func (c *CountryDir) BuildArchives(check func(configFile string) error) (*ServerArchives, error) {
+// the callback. It returns the archives without writing them.
+func (c *CountryDir) BuildArchives(validate func(configFile string) error) (*ServerArchives, error) {
 	all := &ServerArchives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *CountryDir) BuildArchives(check func(configFile string) error) (*Server
 		if err := replaceFile(filepath.Join(c.dir, server.Name, extraFiles["zone-root"]), root, 0o644); err != nil {
 			return nil, err
 		}
-		if err := check(filepath.Join(c.dir, server.Name, nodeFile)); err != nil {
+		if err := validate(filepath.Join(c.dir, server.Name, nodeFile)); err != nil {
 			return nil, err
 		}
 

@@ -43,12 +43,12 @@ func singleServer(domain string) Server {
 
 // ParseServers parses server specifications of the form NAME[=ADDRESS[,HTTP]]. If there are none, it returns a single trial
 // server.
-func ParseServers(nodes []string, domain string) (servers []Server, _ error) {
-	if len(nodes) == 0 {
+func ParseServers(serverSpecs []string, domain string) (servers []Server, _ error) {
+	if len(serverSpecs) == 0 {
 		return []Server{singleServer(domain)}, nil
 	}
 
-	for i, text := range nodes {
+	for i, text := range serverSpecs {
 		if !strings.Contains(text, "=") {
 			if !nodeName.MatchString(text) {
 				return nil, errtag.Usagef("--node %q: expected one name of a-z, 0-9 and -, such as n1; repeat the flag for each server", text)

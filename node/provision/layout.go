@@ -37,10 +37,10 @@ type Node struct {
 var nodeName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 // ParseNodes parses voters and read replicas, each given as NAME=ADDRESS,HTTP, and checks that no names or addresses collide.
-func ParseNodes(nodes, replicas []string) ([]Node, error) {
+func ParseNodes(voterSpecs, replicaSpecs []string) ([]Node, error) {
 	var plan []Node
-	for i, text := range append(nodes[:len(nodes):len(nodes)], replicas...) {
-		n, err := parseNode(text, i >= len(nodes))
+	for i, text := range append(voterSpecs[:len(voterSpecs):len(voterSpecs)], replicaSpecs...) {
+		n, err := parseNode(text, i >= len(voterSpecs))
 		if err != nil {
 			return nil, err
 		}

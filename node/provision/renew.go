@@ -23,8 +23,8 @@ func newAuthority(country registry.Country, now time.Time) (*peer.Authority, err
 
 // RenewCertificates issues new certificates for the named nodes, or for all nodes if none are named. The certificates are valid
 // for the given duration, but expire no later than the CA certificate.
-func (d *ClusterDir) RenewCertificates(names []string, validity time.Duration) (RenewalResult, error) {
-	for _, name := range names {
+func (d *ClusterDir) RenewCertificates(nodeNames []string, validity time.Duration) (RenewalResult, error) {
+	for _, name := range nodeNames {
 		if !slices.ContainsFunc(d.members, func(n member) bool { return n.Name == name }) {
 			return RenewalResult{}, errtag.Usagef("%s: there is no such node in %s", name, d.Dir)
 		}
@@ -37,7 +37,7 @@ func (d *ClusterDir) RenewCertificates(names []string, validity time.Duration) (
 
 	var renewed []member
 	for _, n := range d.members {
-		if len(names) > 0 && !slices.Contains(names, n.Name) {
+		if len(nodeNames) > 0 && !slices.Contains(nodeNames, n.Name) {
 			continue
 		}
 		cert, key, err := d.authority.Issue(n.Name, nil, d.env.Now(), validity)

@@ -16,40 +16,40 @@ import (
 //   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote with it;
 //   - the log's entry at the durable index has a different term: log and state come from different histories;
 //   - an entry after the durable index, which Raft must replay, is missing or corrupt.
-func (l *Log) CheckMatchesState(durable, term uint64) error {
+func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
 		return err
 	}
-	if first > durable+1 {
+	if first > durableIndex+1 {
 		return fmt.Errorf("the Raft log begins at %d but the state database has applied entries only up to %d, "+
 			"so the entries between are lost on this node (expected the Raft log to begin at %d or before): %s",
-			first, durable, durable+1, boltlog.ResetAdvice)
+			first, durableIndex, durableIndex+1, boltlog.ResetAdvice)
 	}
 
 	current, err := l.GetUint64(KeyCurrentTerm)
 	if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
 		return err
 	}
-	if current < term {
+	if current < durableTerm {
 		return fmt.Errorf("the Raft log's file was lost or is an older copy (the state database has reached term %d, "+
-			"but the Raft log only term %d): %s", term, current, boltlog.ResetAdvice)
+			"but the Raft log only term %d): %s", durableTerm, current, boltlog.ResetAdvice)
 	}
 
 	var entry raft.Log
-	if first > 0 && first <= durable && durable <= last {
-		if err := l.GetLog(durable, &entry); err != nil {
-			return fmt.Errorf("cannot read entry %d of the Raft log, the last one applied to the state: %w", durable, err)
+	if first > 0 && first <= durableIndex && durableIndex <= last {
+		if err := l.GetLog(durableIndex, &entry); err != nil {
+			return fmt.Errorf("cannot read entry %d of the Raft log, the last one applied to the state: %w", durableIndex, err)
 		}
-		if entry.Term != term {
+		if entry.Term != durableTerm {
 			return fmt.Errorf("entry %d has term %d in the Raft log and %d in the state: they come from different histories: %s",
-				durable, entry.Term, term, boltlog.ResetAdvice)
+				durableIndex, entry.Term, durableTerm, boltlog.ResetAdvice)
 		}
 	}
 
-	for index := durable + 1; index <= last; index++ {
+	for index := durableIndex + 1; index <= last; index++ {
 		if err := l.GetLog(index, &entry); err != nil {
-			return fmt.Errorf("cannot read the Raft log entries that the state needs, from entry %d on: %w", durable+1, err)
+			return fmt.Errorf("cannot read the Raft log entries that the state needs, from entry %d on: %w", durableIndex+1, err)
 		}
 	}
 	return nil

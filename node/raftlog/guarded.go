@@ -114,17 +114,17 @@ func (g *GuardedLog) store(entries []*raft.Log) error {
 // Raft deletes a suffix that conflicts with a new leader's log. A range that ends at the last index is always such a suffix,
 // because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed entries,
 // the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of deleting them.
-func (g *GuardedLog) DeleteRange(from, to uint64) error {
+func (g *GuardedLog) DeleteRange(firstIndex, lastIndex uint64) error {
 	last, err := g.LastIndex()
 	if err != nil {
 		return err
 	}
 
-	if to >= last {
-		if err := g.checkNotCommitted(from); err != nil {
+	if lastIndex >= last {
+		if err := g.checkNotCommitted(firstIndex); err != nil {
 			return err
 		}
-		if err := g.Log.DeleteRange(from, to); err != nil {
+		if err := g.Log.DeleteRange(firstIndex, lastIndex); err != nil {
 			return err
 		}
 		g.awaitsReplacements = true
@@ -135,7 +135,7 @@ func (g *GuardedLog) DeleteRange(from, to uint64) error {
 	if err != nil {
 		return fmt.Errorf("cannot determine which Raft log entries are still needed: %w", err)
 	}
-	return g.Log.DeleteRange(from, min(to, durable))
+	return g.Log.DeleteRange(firstIndex, min(lastIndex, durable))
 }
 
 // checkNotCommitted stops the node and returns an error if a leader wants to overwrite a committed entry at the given index. The

@@ -61,16 +61,16 @@ type Log struct {
 	file File
 }
 
-// Open opens the log at path with the open callback, which Rewrite also uses for the replacement file. If the log can no longer
-// be written, the fail callback receives the reason, and the node must stop. That callback must not block.
-func Open(path string, open func(path string) (File, error), fail func(error)) (*Log, error) {
-	file, err := open(path)
+// Open opens the log at path with openFile, which Rewrite also uses for the replacement file. If the log can no longer
+// be written, onFatalError receives the reason, and the node must stop. That callback must not block.
+func Open(path string, openFile func(path string) (File, error), onFatalError func(error)) (*Log, error) {
+	file, err := openFile(path)
 	if err != nil {
 		return nil, err
 	}
 
 	l := &Log{
-		path: path, open: open, fail: fail, mu: newRWLock(), file: file, openedAt: time.Now(), times: newHistogram(),
+		path: path, open: openFile, fail: onFatalError, mu: newRWLock(), file: file, openedAt: time.Now(), times: newHistogram(),
 		syncDir: func(dir string) error { return vfsutil.SyncDir(vfs.Default, dir) },
 	}
 	if err := l.measure(); err != nil {
@@ -123,7 +123,7 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 
 // ScanForCorruption reads every entry to detect corruption. It returns the index of the last corrupt entry, or 0 if there is
 // none. Entries that are deleted during the scan are skipped.
-func (l *Log) ScanForCorruption(ctx context.Context) (bad uint64, err error) {
+func (l *Log) ScanForCorruption(ctx context.Context) (corruptIndex uint64, err error) {
 	first, last, err := l.Bounds()
 	if err != nil {
 		return 0, err
@@ -133,15 +133,15 @@ func (l *Log) ScanForCorruption(ctx context.Context) (bad uint64, err error) {
 		switch err := l.GetLog(i, new(raft.Log)); {
 		case err == nil, errors.Is(err, raft.ErrLogNotFound):
 		case boltlog.IsDamageError(err):
-			bad = i
+			corruptIndex = i
 		default:
-			return bad, err
+			return corruptIndex, err
 		}
 		if err := ctx.Err(); err != nil {
-			return bad, err
+			return corruptIndex, err
 		}
 	}
-	return bad, nil
+	return corruptIndex, nil
 }
 
 // StoreLog implements raft.LogStore.
@@ -182,23 +182,23 @@ func (l *Log) write(do func() error) error {
 // DeleteRange implements raft.LogStore. A range that ends at the last entry is a suffix that conflicts with a new
 // leader's log. Any other range is a prefix that is being compacted. A prefix is deleted in batches, so that appends can
 // run in between.
-func (l *Log) DeleteRange(from, to uint64) error {
+func (l *Log) DeleteRange(firstIndex, lastIndex uint64) error {
 	_, last, err := l.Bounds()
 	if err != nil {
 		return err
 	}
 
-	if to >= last {
+	if lastIndex >= last {
 		defer l.startTiming(&l.writingSince)() // like an append, it blocks Raft's main goroutine
 		return l.write(func() error {
-			l.noteOverwrite(from) // a running Rewrite may have copied these entries already
-			return l.file.DeleteRange(from, to)
+			l.noteOverwrite(firstIndex) // a running Rewrite may have copied these entries already
+			return l.file.DeleteRange(firstIndex, lastIndex)
 		})
 	}
 
-	for ; from <= to; from += deleteBatch { // oldest first, so that a crash leaves no gap
-		upTo := min(from+deleteBatch-1, to)
-		if err := l.write(func() error { return l.file.DeleteRange(from, upTo) }); err != nil {
+	for ; firstIndex <= lastIndex; firstIndex += deleteBatch { // oldest first, so that a crash leaves no gap
+		upTo := min(firstIndex+deleteBatch-1, lastIndex)
+		if err := l.write(func() error { return l.file.DeleteRange(firstIndex, upTo) }); err != nil {
 			return err
 		}
 		l.size.removed(upTo)
@@ -248,11 +248,11 @@ func (l *Log) Close() error {
 }
 
 // RunExclusively runs the callback while all other reads and writes of the log are blocked. StallDuration includes that time.
-func (l *Log) RunExclusively(do func() error) error {
+func (l *Log) RunExclusively(task func() error) error {
 	defer l.startTiming(&l.exclusiveSince)()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return do()
+	return task()
 }
 
 // startTiming stores the current time in the given field, which StallDuration reads. The returned function clears the field.
@@ -291,8 +291,8 @@ func (l *Log) FreeBytes() int64 {
 	return 0
 }
 
-// CountNewestEntriesThatFit returns how many of the newest entries fit into limit bytes. The result is at least 1.
-func (l *Log) CountNewestEntriesThatFit(limit int64) uint64 { return l.size.trailing(limit) }
+// CountNewestEntriesThatFit returns how many of the newest entries fit into maxBytes. The result is at least 1.
+func (l *Log) CountNewestEntriesThatFit(maxBytes int64) uint64 { return l.size.trailing(maxBytes) }
 
 // WriteLatencies returns the latencies of appends, including fsync.
 func (l *Log) WriteLatencies() Histogram { return readHistogram(l.times) }

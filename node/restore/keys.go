@@ -37,10 +37,10 @@ func KeySourceFromLogKeys(keys []string) KeySource {
 // KeySourceFromPolicy returns a KeySource for the checkpoint keys in the registry's first policy. It also includes the keys of
 // each restored policy that a chain of valid signatures links to the first. The chain stops at a new operator's policy, which
 // only the root zone can authenticate.
-func KeySourceFromPolicy(first *registry.Policy) KeySource {
+func KeySourceFromPolicy(firstPolicy *registry.Policy) KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
-		keys := slices.Clone(first.Checkpoint)
-		for policy := first; policy.Version < restored.Policy().Version; {
+		keys := slices.Clone(firstPolicy.Checkpoint)
+		for policy := firstPolicy; policy.Version < restored.Policy().Version; {
 			next, err := restored.SignedPolicy(policy.Version + 1)
 			if err != nil {
 				return nil, err

@@ -30,9 +30,9 @@ func peersOf(c raft.Configuration) []peerrpc.Peer {
 	return peers
 }
 
-// IsSoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
-func IsSoleVoter(c raft.Configuration, name string) bool {
-	return slices.Equal(VoterNames(c), []string{name})
+// IsSoleVoter reports whether the node is the only voter of c. Then no other node can commit anything.
+func IsSoleVoter(c raft.Configuration, nodeName string) bool {
+	return slices.Equal(VoterNames(c), []string{nodeName})
 }
 
 func hasOtherVoters(c raft.Configuration, name string) bool {
@@ -41,8 +41,8 @@ func hasOtherVoters(c raft.Configuration, name string) bool {
 	})
 }
 
-func IsMember(c raft.Configuration, name string) bool {
-	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
+func IsMember(c raft.Configuration, nodeName string) bool {
+	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return s.ID == raft.ServerID(nodeName) })
 }
 
 func VoterNames(conf raft.Configuration) (names []string) {

@@ -35,8 +35,8 @@ type NodeStorage struct {
 
 // OpenNodeStorage opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The
 // callback is called with the cause if the log becomes unwritable.
-func OpenNodeStorage(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*NodeStorage, error) {
-	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
+func OpenNodeStorage(cfg Config, st *state.Store, stateDir *fsm.Dir, onFatalError func(error)) (*NodeStorage, error) {
+	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, onFatalError)
 	if err != nil {
 		return nil, err
 	}
@@ -112,11 +112,11 @@ func (d *NodeStorage) Members() raft.Configuration {
 	return raft.Configuration{Servers: servers}
 }
 
-// IsNonvoter reports whether name is a non-voting member in the committed configuration. Raft may already be using a
+// IsNonvoter reports whether the node is a non-voting member in the committed configuration. Raft may already be using a
 // newer configuration, but that one can still be rolled back.
-func (d *NodeStorage) IsNonvoter(name string) bool {
+func (d *NodeStorage) IsNonvoter(nodeName string) bool {
 	servers, _ := d.CommittedMembers()
-	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
+	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == raft.ServerID(nodeName) })
 	return i >= 0 && servers[i].Suffrage != raft.Voter
 }
 

@@ -53,8 +53,8 @@ type HelloReply struct {
 	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set
 }
 
-// BuildHelloReply builds the reply to a hello call. The parameter "from" is the caller's node name.
-func (o *Peers) BuildHelloReply(from string) (HelloReply, error) {
+// BuildHelloReply builds the reply to a hello call.
+func (o *Peers) BuildHelloReply(peerName string) (HelloReply, error) {
 	hasRun, err := o.data.HasEntriesAfterBootstrap()
 	if err != nil {
 		return HelloReply{}, err
@@ -65,7 +65,7 @@ func (o *Peers) BuildHelloReply(from string) (HelloReply, error) {
 		HasRun: hasRun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
 		ClusterVersion: o.data.State.ClusterVersion(), MaxClusterVersion: state.MaxClusterVersion,
 		Version: o.cfg.Version, Voters: o.learned.all(),
-		CallerHighWaterMark: o.data.HighWaterMarks.Get(from), ProcessID: o.ProcessID, RegistryID: o.data.RegistryID(),
+		CallerHighWaterMark: o.data.HighWaterMarks.Get(peerName), ProcessID: o.ProcessID, RegistryID: o.data.RegistryID(),
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
 	if restored != nil {

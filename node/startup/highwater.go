@@ -58,11 +58,11 @@ func readHighWaterMarks(dir string) *HighWaterMarks {
 }
 
 // Merge records the given high-water marks, by node name. It ignores a mark that is not newer than the node's recorded one.
-func (r *HighWaterMarks) Merge(all map[string]HighWaterMark) {
+func (r *HighWaterMarks) Merge(marksByNode map[string]HighWaterMark) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	for name, mark := range all {
+	for name, mark := range marksByNode {
 		old, known := r.marks[name]
 		newer := known && old.Before(mark)
 		hasRoom := !known && len(r.marks) < maxLearnedPeers
@@ -74,10 +74,10 @@ func (r *HighWaterMarks) Merge(all map[string]HighWaterMark) {
 }
 
 // Get returns the recorded high-water mark of a node, or the zero value if there is none.
-func (r *HighWaterMarks) Get(name string) HighWaterMark {
+func (r *HighWaterMarks) Get(nodeName string) HighWaterMark {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.marks[name]
+	return r.marks[nodeName]
 }
 
 // PruneToMembers forgets the high-water marks of nodes that are not among the given members, and returns a copy of the rest.

@@ -42,17 +42,17 @@ type phase struct {
 
 // SetHandlers replaces the two functions that change when Raft starts: the source of the newest Raft configuration, and the
 // handler of incoming calls.
-func (o *Peers) SetHandlers(members func() raft.Configuration, answer peerrpc.Handler) {
-	o.phase.Store(&phase{members, answer})
+func (o *Peers) SetHandlers(members func() raft.Configuration, handleCall peerrpc.Handler) {
+	o.phase.Store(&phase{members, handleCall})
 }
 
 // IsKnown reports whether the named node is in this node's settings, its Raft configuration or its learned peers. A known node
 // may have been removed from the cluster: see IsPresumedMember.
-func (o *Peers) IsKnown(name string) bool {
-	if o.isConfigured(name) || IsMember(o.members(), name) {
+func (o *Peers) IsKnown(nodeName string) bool {
+	if o.isConfigured(nodeName) || IsMember(o.members(), nodeName) {
 		return true
 	}
-	_, ok := o.learned.addressOf(name)
+	_, ok := o.learned.addressOf(nodeName)
 	return ok
 }
 
@@ -83,9 +83,9 @@ func (o *Peers) connect() (err error) {
 func (o *Peers) members() raft.Configuration { return o.phase.Load().members() }
 
 // Call calls a method on the named node, and decodes the result into the last argument, which may be nil.
-func (o *Peers) Call(ctx context.Context, name, method string, request, reply any) error {
+func (o *Peers) Call(ctx context.Context, nodeName, method string, request, reply any) error {
 	if o.Links == nil {
-		return peerrpc.Unavailablef("node %s cannot be asked: this node is alone", name)
+		return peerrpc.Unavailablef("node %s cannot be asked: this node is alone", nodeName)
 	}
 
 	// Closing this node cancels the call.
@@ -94,9 +94,9 @@ func (o *Peers) Call(ctx context.Context, name, method string, request, reply an
 	stop := context.AfterFunc(o.ctx, cancel)
 	defer stop()
 
-	err := peerrpc.Call(ctx, o.Links, name, method, request, reply)
+	err := peerrpc.Call(ctx, o.Links, nodeName, method, request, reply)
 	if !errors.Is(ctx.Err(), context.Canceled) { // a cancelled call says nothing about the peer
-		o.outages.record(name, err)
+		o.outages.record(nodeName, err)
 	}
 	return err
 }
@@ -104,23 +104,23 @@ func (o *Peers) Call(ctx context.Context, name, method string, request, reply an
 // OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil
 // if that call got a response, or is older than outageTTL. The operator learns the cause of an outage through this method, so
 // callers of Call may ignore its error.
-func (o *Peers) OutageDuration(name string) (time.Duration, error) { return o.outages.of(name) }
+func (o *Peers) OutageDuration(nodeName string) (time.Duration, error) { return o.outages.of(nodeName) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
 // among the learned peers. Because the settings take precedence, an operator can move all nodes to new addresses at once.
-func (o *Peers) AddressOf(name string) (string, bool) {
-	if name == o.cfg.Name {
+func (o *Peers) AddressOf(nodeName string) (string, bool) {
+	if nodeName == o.cfg.Name {
 		return o.cfg.Address, true
 	}
-	if i := slices.IndexFunc(o.cfg.Nodes, func(p peerrpc.Peer) bool { return p.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(o.cfg.Nodes, func(p peerrpc.Peer) bool { return p.Name == nodeName }); i >= 0 {
 		return o.cfg.Nodes[i].Address, true
 	}
 	for _, s := range o.members().Servers {
-		if s.ID == raft.ServerID(name) {
+		if s.ID == raft.ServerID(nodeName) {
 			return string(s.Address), true
 		}
 	}
-	return o.learned.addressOf(name)
+	return o.learned.addressOf(nodeName)
 }
 
 // Alone reports whether this node has no Network, and so no other nodes.

@@ -30,14 +30,14 @@ type PollResult struct {
 	others    []peerrpc.Peer // further nodes that the reply named; they are polled too
 }
 
-// Hello sends a HelloRequest to p. hasRun is true if this node is a member of a cluster that has run, and expects p to be a
+// Hello sends a HelloRequest to p. clusterHasRun is true if this node is a member of a cluster that has run, and expects p to be a
 // member too.
-func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) PollResult {
+func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, clusterHasRun bool) PollResult {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
-	request := HelloRequest{HasRun: hasRun, Address: o.cfg.Address, ProcessID: o.ProcessID}
-	if hasRun {
+	request := HelloRequest{HasRun: clusterHasRun, Address: o.cfg.Address, ProcessID: o.ProcessID}
+	if clusterHasRun {
 		request.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
 	}
 
@@ -56,11 +56,11 @@ func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) PollResu
 
 // RequestAdmission asks the named node to admit this node to its cluster. Only the leader can do so. If this node was a voter, it
 // is demoted before the call succeeds.
-func (o *Peers) RequestAdmission(ctx context.Context, name string) (reply AdmitReply, err error) {
+func (o *Peers) RequestAdmission(ctx context.Context, leaderName string) (reply AdmitReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
-	err = o.Call(ctx, name, peerrpc.MethodAdmit, AdmitRequest{ProcessID: o.ProcessID}, &reply)
+	err = o.Call(ctx, leaderName, peerrpc.MethodAdmit, AdmitRequest{ProcessID: o.ProcessID}, &reply)
 	return reply, err
 }
 
@@ -76,12 +76,12 @@ func (greet HelloFunc) askForVoters(ctx context.Context, p peerrpc.Peer) PollRes
 }
 
 // PollKnown sends a hello to each known peer that passes TrustsHelloReply, and then to the voters that their replies name.
-func (o *Peers) PollKnown(ctx context.Context, greet HelloFunc) []PollResult {
+func (o *Peers) PollKnown(ctx context.Context, sendHello HelloFunc) []PollResult {
 	peers := slices.Concat(o.KnownPeers(), o.LearnedPeers())
 	peers = slices.DeleteFunc(peers, func(p peerrpc.Peer) bool { return !o.TrustsHelloReply(p.Name) })
 
 	return o.pollNodes(ctx, peers, func(ctx context.Context, p peerrpc.Peer) PollResult {
-		answer := greet(ctx, p)
+		answer := sendHello(ctx, p)
 		if answer.Hello.HasRun && o.isCurrent(answer.Hello.ConfigurationIndex) { // a node that is behind may name removed voters
 			answer.others = answer.Hello.Voters
 		}
@@ -142,7 +142,7 @@ type MembershipView struct {
 }
 
 // PollViews polls all peers in parallel for their MembershipView. It takes at most CallTimeout.
-func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, greet HelloFunc) (all []MembershipView) {
+func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, sendHello HelloFunc) (all []MembershipView) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
@@ -153,7 +153,7 @@ func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, greet Hello
 			continue
 		}
 		asked[p.Name] = true
-		go func() { answers <- o.fetchView(ctx, greet(ctx, p)) }()
+		go func() { answers <- o.fetchView(ctx, sendHello(ctx, p)) }()
 	}
 
 	for range len(asked) - 1 { // the list includes this node, which was not called

@@ -21,9 +21,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Restore installs the backup archive from r as the state under dir, with the given members as the voters, and creates an empty
+// Restore installs the backup archive as the state under dir, with the given voters, and creates an empty
 // Raft log. It implements cluster.Restore, which validates cfg.
-func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
+func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reader, voters []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
 	if HasNeverJoinedCluster(cfg, dir) {
 		// Create RestoreMarkerFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
@@ -63,8 +63,8 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		}
 	}
 
-	configuration := raft.EncodeConfiguration(configurationOf(members))
-	h, installed, err := stateDir.Restore(ctx, r, configuration, o)
+	configuration := raft.EncodeConfiguration(configurationOf(voters))
+	h, installed, err := stateDir.Restore(ctx, backupArchive, configuration, o)
 	if err == nil {
 		err = createRestoredLog(cfg, h, shared)
 	}

@@ -58,10 +58,10 @@ type PreparedNode struct {
 
 // Prepare gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one. Prepare
 // waits as long as that takes, and reports to cfg.OnWait what it is waiting for. Cancelling ctx ends the wait. The caller must
-// cancel the lifetime context when the node closes.
-func Prepare(ctx, lifetime context.Context, cfg Config, data *NodeStorage) (PreparedNode, error) {
+// cancel nodeCtx when the node closes.
+func Prepare(ctx, nodeCtx context.Context, cfg Config, data *NodeStorage) (PreparedNode, error) {
 	process := uint64(time.Now().UnixNano())
-	return newStartup(lifetime, cfg, data, process).run(ctx)
+	return newStartup(nodeCtx, cfg, data, process).run(ctx)
 }
 
 // newStartup returns a startup for the node. The process argument distinguishes two processes with the same node name. The

@@ -10,22 +10,22 @@ import (
 // keeps its certificate, and the settings still list it if it was a founding member.
 
 // IsPresumedMember reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft messages.
-func (o *Peers) IsPresumedMember(name string) bool {
+func (o *Peers) IsPresumedMember(nodeName string) bool {
 	latest := o.members()
-	if name == o.cfg.Name || IsMember(latest, name) {
+	if nodeName == o.cfg.Name || IsMember(latest, nodeName) {
 		return true
 	}
 	if len(latest.Servers) == 0 {
-		return o.IsKnown(name) // this node has no data yet
+		return o.IsKnown(nodeName) // this node has no data yet
 	}
 
 	// A member whose removal is not committed yet still counts, because the removal can be rolled back.
-	if IsMember(o.data.Members(), name) {
+	if IsMember(o.data.Members(), nodeName) {
 		return true
 	}
 
 	// The named node may have joined while this node was offline.
-	index, reported := o.reported.indexOf(name)
+	index, reported := o.reported.indexOf(nodeName)
 	return reported && o.isCurrent(index)
 }
 
@@ -34,8 +34,8 @@ func (o *Peers) IsPresumedMember(name string) bool {
 //
 // Until this node has caught up after a start, it trusts not only members but every node in its settings. Its data may be so old
 // that they name no current member.
-func (o *Peers) TrustsHelloReply(name string) bool {
-	return o.IsPresumedMember(name) || !o.caughtUp.Load() && o.isConfigured(name)
+func (o *Peers) TrustsHelloReply(fromNode string) bool {
+	return o.IsPresumedMember(fromNode) || !o.caughtUp.Load() && o.isConfigured(fromNode)
 }
 
 // isCurrent reports whether the configuration at this index is at least as new as this node's committed one.

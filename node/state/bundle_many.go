@@ -12,21 +12,21 @@ import (
 // proofs that tie the history to the published checkpoint (the signed root of the log).
 
 // ForEachBundle proves several records against the same checkpoint, and passes every bundle to the callback. The first bundle
-// proves the history of the registry's policy, skipping its first policyFrom entries. One bundle per record follows, in the order
-// of ids and without the policy. If the callback fails, ForEachBundle returns its error. Any other error has the kind
-// Unavailable, or Conflict if policyFrom is too high.
+// proves the history of the registry's policy, skipping its first knownPolicies entries. One bundle per record follows, in the
+// order of ids and without the policy. If the callback fails, ForEachBundle returns its error. Any other error has the kind
+// Unavailable, or Conflict if knownPolicies is too high.
 //
-// The steps argument limits the work for one record: each history entry and each strand of a passport counts as one step. The
+// maxSteps limits the work for one record: each history entry and each strand of a passport counts as one step. The
 // callback receives nil for a record that exceeds this limit, that needs more than one page, or for which Bundle would fail.
-func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
+func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, knownPolicies uint64, maxSteps int, visit func(*proof.Bundle) error) error {
 	_, err := l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
 		p.providers = map[registry.ID]proof.Bytes{}
-		if err := p.policies(policyFrom); err != nil {
+		if err := p.policies(knownPolicies); err != nil {
 			return err
 		}
 		head := p.bundle
-		if err := each(head); err != nil {
+		if err := visit(head); err != nil {
 			return err
 		}
 
@@ -43,13 +43,13 @@ func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, policyFrom ui
 		for _, id := range ids {
 			p.bundle = &proof.Bundle{V: head.V, Log: head.Log, Seal: head.Seal}
 			p.bytes = 0
-			stepsLeft = steps
+			stepsLeft = maxSteps
 
 			err := p.record(id, proof.Query{})
 			if err != nil || p.bundle.Record.More {
 				p.bundle = nil
 			}
-			if err := each(p.bundle); err != nil {
+			if err := visit(p.bundle); err != nil {
 				return err
 			}
 		}

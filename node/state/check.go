@@ -43,38 +43,38 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	return known, nil
 }
 
-// Check validates o on the leader, before it is proposed. now is the leader's clock. Check returns exactly one of: a proposal,
-// the original result if o is a duplicate, or an error.
+// Check validates an object on the leader, before it is proposed. now is the leader's clock. Check returns exactly one of: a
+// proposal, the original result if it is a duplicate, or an error.
 //
 // The result reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is up to date.
 //
 // The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher cluster version, and
 // Internal if the store fails. Otherwise it is a kind listed by the rule for the object's type: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also fail with Quota.
-func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
-	if a, ok := o.(*Approval); ok {
+func (s *Store) Check(signed registry.Signed, now registry.Millis) (Proposal, *Result, error) {
+	if a, ok := signed.(*Approval); ok {
 		return s.checkApproval(a, now)
 	}
 
 	cur := s.visible.Load()
-	spec := specOf(CommandTypeOf(o))
+	spec := specOf(CommandTypeOf(signed))
 	switch {
 	case spec == nil:
 		return Proposal{}, nil, registry.Errorf(registry.Invalid,
 			"header.typ %.40q: no registry accepts this type of signed message",
-			o.Message().Header().Typ)
+			signed.Message().Header().Typ)
 	case cur.policy == nil && spec.command != PolicyCommand:
 		return Proposal{}, nil, noPolicy()
 	case spec.clusterVersion > cur.counters.ClusterVersion:
 		return Proposal{}, nil, clusterVersionTooLow(spec.name, spec.clusterVersion, cur.counters.ClusterVersion)
 	}
-	if err := checkAdditions(additions, o, cur.counters.ClusterVersion); err != nil {
+	if err := checkAdditions(additions, signed, cur.counters.ClusterVersion); err != nil {
 		return Proposal{}, nil, err
 	}
 
 	in := inputs{checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
 		zone: s.rootZone, timelineNumber: cur.timelines.Current().Number, keyring: s.Keyring, proved: &s.proved}
-	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
+	if op, ok := signed.(*registry.Operation); ok && op.Act == registry.Create {
 		// The record usually does not exist, which Bloom filters can show without a disk read.
 		r := &bloomReader{db: s.db}
 		defer r.close()
@@ -86,12 +86,12 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	}
 
 	var err error
-	in.issuer, err = loadIssuer(in, o)
+	in.issuer, err = loadIssuer(in, signed)
 	if err != nil {
 		return Proposal{}, nil, err
 	}
 
-	out, err := spec.validate(in, o)
+	out, err := spec.validate(in, signed)
 	known, err := cur.withIndex(in, out.known, err)
 	if err != nil || known != nil {
 		return Proposal{}, known, err
@@ -102,7 +102,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 		return Proposal{*out.replacement}, nil, nil
 	}
 
-	c := Command{Type: spec.command, Bytes: o.Bytes(), object: o}
+	c := Command{Type: spec.command, Bytes: signed.Bytes(), object: signed}
 	// The signature was verified with a key from the issuer's record. Pin the record's newest operation, so that the
 	// command is rejected if the record changes before the command is applied.
 	if in.issuer != nil {

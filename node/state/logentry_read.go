@@ -27,15 +27,15 @@ import (
 //
 // The entries and their TimelineNumber are read from the same commit. Otherwise an entry could get the number of another
 // timeline, in which that position holds a different entry.
-func (s *Store) LogEntries(from uint64, limit int) ([]LogEntry, error) {
+func (s *Store) LogEntries(firstPosition uint64, limit int) ([]LogEntry, error) {
 	cur := s.visible.Load() // loaded before the snapshot, so that the snapshot is at least as new
-	if from >= cur.counters.NextPosition {
+	if firstPosition >= cur.counters.NextPosition {
 		return nil, nil
 	}
 
 	snap := s.snapshot()
 	defer snap.close()
-	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: logEntryKey(from), UpperBound: logEntryKey(cur.counters.NextPosition)})
+	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: logEntryKey(firstPosition), UpperBound: logEntryKey(cur.counters.NextPosition)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
@@ -179,12 +179,12 @@ func renew(c *chan struct{}) {
 	*c = make(chan struct{})
 }
 
-// NextAppendSignal returns a channel that is closed when an entry is appended to the log. Seals are ignored unless the argument
+// NextAppendSignal returns a channel that is closed when an entry is appended to the log. Seals are ignored unless includeSeals
 // is true, because most readers need not wake up for them. To miss no entry, get the channel first, then read the log, then wait.
-func (s *Store) NextAppendSignal(seals bool) <-chan struct{} {
+func (s *Store) NextAppendSignal(includeSeals bool) <-chan struct{} {
 	s.notifier.mu.Lock()
 	defer s.notifier.mu.Unlock()
-	if seals {
+	if includeSeals {
 		return s.notifier.all
 	}
 	return s.notifier.entries

@@ -47,10 +47,10 @@ func foldingIn(r reader) (func(string) string, error) {
 // Organisations returns one page of the organisations that match q. They are normally sorted by the digests in their identifiers.
 // They are sorted by name if q sets Name or ByName, unless it also sets LEI or Domain.
 //
-// The "next" result is the cursor to pass as q.After in the following call. It is empty on the last page. Other pages may be
+// Pass nextCursor as q.After in the following call. It is empty on the last page. Other pages may be
 // shorter than q.Limit too, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a
 // bad q.After.
-func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next string, err error) {
+func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, nextCursor string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisationPageSize
 	}
@@ -96,12 +96,12 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next s
 		}
 	}
 	if ok { // the loop stopped before the end of the index
-		next = jws.EncodeBase64(last)
+		nextCursor = jws.EncodeBase64(last)
 	}
 	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
 	}
-	return views, next, nil
+	return views, nextCursor, nil
 }
 
 // prefix returns the prefix of the index keys to scan, in the most selective index for q.

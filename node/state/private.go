@@ -20,19 +20,19 @@ const maxEarlier = 512
 // and is not purged yet. The view must not be cached or shown to anyone else.
 //
 // The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
-func (s *Store) PrivateView(ask *registry.Ask, now registry.Millis) (*view.Record, error) {
+func (s *Store) PrivateView(holderRequest *registry.Ask, now registry.Millis) (*view.Record, error) {
 	policy := s.Policy()
-	rec, err := loadRecord(committed{s.db}, ask.Iss)
+	rec, err := loadRecord(committed{s.db}, holderRequest.Iss)
 	switch {
 	case err != nil:
 		return nil, err
 	case rec == nil || policy == nil:
-		return nil, cmp.Or(s.checkHome(ask.Iss, nil), notFound(ask.Iss))
+		return nil, cmp.Or(s.checkHome(holderRequest.Iss, nil), notFound(holderRequest.Iss))
 	case rec.Op == nil: // a tombstone
-		return nil, cmp.Or(s.checkHome(ask.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", ask.Iss, rec.lineage.Status))
+		return nil, cmp.Or(s.checkHome(holderRequest.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", holderRequest.Iss, rec.lineage.Status))
 	}
 
-	if err := ask.Check(policy.Country, now, &registry.Record{Rotation: rec.Rotation}); err != nil {
+	if err := holderRequest.Check(policy.Country, now, &registry.Record{Rotation: rec.Rotation}); err != nil {
 		return nil, err
 	}
 

@@ -42,10 +42,10 @@ type checkpointRow struct {
 	Command []byte
 }
 
-// CheckpointProposal returns a proposal to publish a signed checkpoint. key is the note verifier key of its signature. The
+// CheckpointProposal returns a proposal to publish a signed checkpoint, given the note verifier key of its signature. The
 // command must be the only one in its Raft entry.
-func CheckpointProposal(key, signed string) (Proposal, error) {
-	c := Command{Type: CheckpointCommand, Bytes: []byte(key + "\n" + signed)}
+func CheckpointProposal(verifierKey, signedCheckpoint string) (Proposal, error) {
+	c := Command{Type: CheckpointCommand, Bytes: []byte(verifierKey + "\n" + signedCheckpoint)}
 	_, err := parsePublication(c.Bytes)
 	return Proposal{c}, err
 }
@@ -237,9 +237,9 @@ func (l Log) NextPublishSignal() <-chan struct{} {
 // caller must not modify the list.
 func (l Log) EarlierTimelineCheckpoints() []string { return l.s.visible.Load().former }
 
-// UnpublishedCheckpoint returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
+// UnpublishedCheckpoint returns the checkpoint to sign next, with the time of its seal. originHost is the operator's part of the
 // origin. ok is false if the newest seal is published already, or belongs to an earlier timeline.
-func (l Log) UnpublishedCheckpoint(host string) (c proof.Checkpoint, ok bool) {
+func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bool) {
 	cur := l.s.visible.Load()
 	log := cur.trees.Log
 	present := cur.timelines.Current()
@@ -254,7 +254,7 @@ func (l Log) UnpublishedCheckpoint(host string) (c proof.Checkpoint, ok bool) {
 		suffix = 0
 	}
 	return proof.Checkpoint{
-		Origin: proof.Origin(host, cur.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
+		Origin: proof.Origin(originHost, cur.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
 		Epoch: present.Number, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
 	}, true
 }
@@ -281,14 +281,14 @@ func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 }
 
 // ProveConsistency returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
-func (l Log) ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
-	p, err := l.Prefix(size, c)
+func (l Log) ProveConsistency(oldSize int64, c proof.Checkpoint) ([]merkle.Hash, error) {
+	p, err := l.Prefix(oldSize, c)
 	return p.ConsistencyProof, err
 }
 
-// Prefix returns the log's root at size, and the consistency proof from there to the checkpoint c.
-func (l Log) Prefix(size int64, c proof.Checkpoint) (proof.Prefix, error) {
-	return c.Prefix(size, trees.Tiles{Reader: l.s.db})
+// Prefix returns the log's root at oldSize, and the consistency proof from there to the checkpoint c.
+func (l Log) Prefix(oldSize int64, c proof.Checkpoint) (proof.Prefix, error) {
+	return c.Prefix(oldSize, trees.Tiles{Reader: l.s.db})
 }
 
 // proveSeal returns the last leaf of the log at this size, and its inclusion proof. It fails unless the leaf is a seal

@@ -42,17 +42,17 @@ func (s *Store) OldestQueuedErasure() (index uint64, at registry.Millis, err err
 
 // DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. It then
 // wipes the removed queue rows from the files, because they contain the erased keys.
-func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
+func (s *Store) DequeueErasures(ctx context.Context, throughIndex uint64) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
 	}
 	defer s.scrub.stepping.Release(1)
 
-	through = min(through, s.scrub.pass.Load().Clean)
-	if through == 0 {
+	throughIndex = min(throughIndex, s.scrub.pass.Load().Clean)
+	if throughIndex == 0 {
 		return nil
 	}
-	if err := s.wipeRange(ctx, scrubKey(0, nil), scrubKey(through+1, nil)); err != nil {
+	if err := s.wipeRange(ctx, scrubKey(0, nil), scrubKey(throughIndex+1, nil)); err != nil {
 		return fmt.Errorf("cannot update the list of erased data that is waiting to be wiped from disk: %w", pebbledisk.WrapFileError(err))
 	}
 	return nil

@@ -129,16 +129,16 @@ func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
 
 // ParseSigned parses the object that a client sent for a command of type t. It checks size and form. A bad signature is
 // reported later, by Store.Check. The error's kind is TooLarge or Invalid.
-func ParseSigned(t CommandType, raw []byte) (registry.Signed, error) {
+func ParseSigned(t CommandType, signedObject []byte) (registry.Signed, error) {
 	if t == ApprovalCommandType {
-		return parseApproval(raw)
+		return parseApproval(signedObject)
 	}
 
 	spec := specOf(t)
 	if spec == nil || spec.parse == nil {
 		return nil, registry.Errorf(registry.Invalid, "%s: this type of signed message is unknown to this release", t)
 	}
-	return spec.parse(raw)
+	return spec.parse(signedObject)
 }
 
 // issuerOf returns the identifier of the record that contains the signing key of o, from the header's kid, which has

@@ -40,15 +40,15 @@ func (l Timelines) Current() Timeline {
 // SharedHistoryEnd returns the history that the timeline with this number shares with the current timeline: the log entries before
 // the returned position, and the Raft entries up to the returned index. For the current timeline, both are math.MaxUint64. Number
 // 0 also means the current timeline. The last result is false if there is no timeline with this number.
-func (l Timelines) SharedHistoryEnd(number uint64) (position, index uint64, known bool) {
+func (l Timelines) SharedHistoryEnd(timelineNumber uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
-	if number == 0 {
+	if timelineNumber == 0 {
 		return position, index, true
 	}
 
 	for _, i := range slices.Backward(l) {
-		if i.Number == number {
+		if i.Number == timelineNumber {
 			return position, index, true
 		}
 		position = min(position, i.Position)
@@ -62,18 +62,18 @@ func (s *Store) Timelines() Timelines { return s.visible.Load().timelines }
 
 // RegistryID returns the registry's random ID, which is the Name of its first timeline. It is the same on all nodes and in all
 // backups, and never changes. ok is false at cluster version 1.
-func (s *Store) RegistryID() (name [16]byte, ok bool) {
+func (s *Store) RegistryID() (id [16]byte, ok bool) {
 	l := s.Timelines()
 	if len(l) == 0 {
-		return name, false
+		return id, false
 	}
 	return l[0].Name, true
 }
 
 // TimelineProposal returns a proposal to begin a new timeline, which needs cluster version 2. The new and the current timeline
 // share the log entries before the given position, and the Raft entries up to the given index.
-func TimelineProposal(position, index uint64) Proposal {
-	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(position), be64(index)...)}}
+func TimelineProposal(forkPosition, forkIndex uint64) Proposal {
+	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(forkPosition), be64(forkIndex)...)}}
 }
 
 func (a *applier) applyTimeline(c *Command) (Result, error) {

@@ -29,19 +29,19 @@ const (
 // errUnchecked means that this node cannot tell whether a record verifies.
 var errUnchecked = errors.New("the record cannot be checked")
 
-// VerifyHistories verifies the signed histories of all records with an ID greater than the argument "after", which may be empty.
+// VerifyHistories verifies the signed histories of all records with an ID greater than afterID, which may be empty.
 // It calls the callback after each record, without holding a snapshot. If the callback returns false, VerifyHistories stops, and
 // the result's Next says where to continue.
 //
-// The error's kind is Invalid if "after" is malformed, and Unavailable once ctx is done. No error message contains a record's ID.
-func (l Log) VerifyHistories(ctx context.Context, after registry.ID, proceed func() bool) (wire.HistoryCheck, error) {
+// The error's kind is Invalid if afterID is malformed, and Unavailable once ctx is done. No error message contains a record's ID.
+func (l Log) VerifyHistories(ctx context.Context, afterID registry.ID, shouldContinue func() bool) (wire.HistoryCheck, error) {
 	var result wire.HistoryCheck
-	if _, err := registry.ParseID(string(after)); after != "" && err != nil {
+	if _, err := registry.ParseID(string(afterID)); afterID != "" && err != nil {
 		return result, registry.Errorf(registry.Invalid, "the parameter 'after' is invalid: expected 'next' of the last response")
 	}
 
 	c := historyChecker{log: l}
-	err := c.verifyFrom(ctx, after, proceed)
+	err := c.verifyFrom(ctx, afterID, shouldContinue)
 	if ctx.Err() != nil {
 		return result, registry.Errorf(registry.Unavailable, "the verification was interrupted: try again")
 	}

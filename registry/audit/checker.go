@@ -49,8 +49,8 @@ type Checker struct {
 var ErrUnknownType = errors.New("this release has no rules for this type of log entry: upgrade the auditor")
 
 // NewChecker returns a Checker that resumes at the given position. It knows no policies until Learn is called.
-func NewChecker(origin string, at Position) Checker {
-	c := Checker{origin: origin, at: at, window: registry.DefaultRecoveryWindow}
+func NewChecker(origin string, resumeAt Position) Checker {
+	c := Checker{origin: origin, at: resumeAt, window: registry.DefaultRecoveryWindow}
 	c.country, c.timelineNumber = proof.SplitOrigin(origin)
 	if c.country.UserAssigned() {
 		c.window = time.Second
@@ -109,30 +109,30 @@ func (c *Checker) CheckRoot(seal merkle.Leaf, root merkle.Hash) error {
 
 // Add checks the next leaf and updates its subject. It applies every rule except the one in CheckRoot. Any error other than
 // ErrUnknownType describes the rule that the log has broken.
-func (c *Checker) Add(l merkle.Leaf, subjects Subjects) (err error) {
+func (c *Checker) Add(leaf merkle.Leaf, subjects Subjects) (err error) {
 	switch {
-	case l.Time() < c.at.Last.Time():
-		err = fmt.Errorf("the log entry's time is %d ms before that of the previous entry", c.at.Last.Time()-l.Time())
-	case l.Type() == merkle.TypeSeal:
-		err = c.addSeal(l)
-	case classOf(l.Type()) == unknown:
+	case leaf.Time() < c.at.Last.Time():
+		err = fmt.Errorf("the log entry's time is %d ms before that of the previous entry", c.at.Last.Time()-leaf.Time())
+	case leaf.Type() == merkle.TypeSeal:
+		err = c.addSeal(leaf)
+	case classOf(leaf.Type()) == unknown:
 		err = ErrUnknownType
 	default:
-		err = c.addEntry(l, subjects)
+		err = c.addEntry(leaf, subjects)
 	}
 	if err != nil {
-		return fmt.Errorf("leaf %d of the log %s, of type %d: %w", c.at.Size, c.origin, l.Type(), err)
+		return fmt.Errorf("leaf %d of the log %s, of type %d: %w", c.at.Size, c.origin, leaf.Type(), err)
 	}
 
 	c.at.Size++
-	c.at.Last = l
+	c.at.Last = leaf
 	return nil
 }
 
 // Skip advances past a leaf that was already checked, without updating its subject. The leaf must not be a seal or a policy.
-func (c *Checker) Skip(l merkle.Leaf) {
+func (c *Checker) Skip(checkedLeaf merkle.Leaf) {
 	c.at.Size++
-	c.at.Last = l
+	c.at.Last = checkedLeaf
 }
 
 // End checks that a checkpoint may end at the last leaf added. That leaf must be a seal. If the log's origin contains a timeline

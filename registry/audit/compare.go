@@ -10,17 +10,17 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Compare returns nil if the larger of two checkpoints extends the smaller. The caller must have verified their signatures. The
-// tiles function returns the larger checkpoint's tiles, which need not be trusted. The error is a *MisbehaviourError, or comes
+// Compare returns nil if the larger of two checkpoints extends the smaller. The caller must have verified their signatures.
+// tilesOf returns the larger checkpoint's tiles, which need not be trusted. The error is a *MisbehaviourError, or comes
 // from proof.Checkpoint.Prefix.
-func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.Tiles) error {
+func Compare(a, b proof.Checkpoint, tilesOf func(larger proof.Checkpoint) merkle.Tiles) error {
 	if a.Size > b.Size {
 		a, b = b, a
 	}
 	if a.Size == 0 {
 		return nil
 	}
-	p, err := b.Prefix(a.Size, tiles(b))
+	p, err := b.Prefix(a.Size, tilesOf(b))
 	if err != nil {
 		return err
 	}
@@ -28,8 +28,8 @@ func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.T
 }
 
 // ComparePrefix is like Compare, but takes a consistency proof instead of tiles. Checkpoints of equal size need no proof. An
-// error other than *MisbehaviourError means that p proves neither consistency nor a fork.
-func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
+// error other than *MisbehaviourError means that the proof shows neither consistency nor a fork.
+func ComparePrefix(small, large proof.Checkpoint, consistencyProof proof.Prefix) error {
 	e := Evidence{Claim: Fork, Checkpoints: []string{small.Note, large.Note}}
 	switch {
 	case small.Origin != large.Origin:
@@ -38,12 +38,12 @@ func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
 		return nil
 	case small.Size == large.Size:
 		return e.proves(small, "has forked: it has signed the roots %s and %s for size %d", small.Root, large.Root, small.Size)
-	case p.Size != small.Size || !large.BeginsWith(p):
+	case consistencyProof.Size != small.Size || !large.BeginsWith(consistencyProof):
 		return registry.Errorf(registry.Unverifiable, "the checkpoints at log sizes %d and %d cannot be compared: "+
 			"the consistency proof is missing or invalid",
 			small.Size, large.Size)
-	case p.Root != small.Root:
-		e.Prefix = p
+	case consistencyProof.Root != small.Root:
+		e.Prefix = consistencyProof
 		return e.proves(small, "has forked: its checkpoint of size %d does not begin with the one of size %d", large.Size, small.Size)
 	}
 	return nil
@@ -87,8 +87,8 @@ func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 
 // CompareClocks returns a *MisbehaviourError if a seal has cosignatures, and all their timestamps differ from the seal's time by
 // more than proof.MaxSkew. Any other error comes from proof.Sealed.Open.
-func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
-	c, err := s.Open(trust)
+func CompareClocks(trust *proof.Trust, cosignedSeal proof.Sealed) error {
+	c, err := cosignedSeal.Open(trust)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 		}
 	}
 
-	e := Evidence{Claim: Clock, Seals: []proof.Sealed{s}}
+	e := Evidence{Claim: Clock, Seals: []proof.Sealed{cosignedSeal}}
 	by := strings.Join(names, " and ")
 	switch {
 	case off < 0:

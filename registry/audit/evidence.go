@@ -63,8 +63,8 @@ func (e Evidence) Line() []byte {
 
 // Check verifies an evidence file offline, and returns the misbehaviour that it proves. If the file proves nothing against a log
 // in the trust file, the error says why; its kind is Unverifiable.
-func Check(file io.Reader, trust *proof.Trust) (*MisbehaviourError, error) {
-	limited := &io.LimitedReader{R: file, N: MaxEvidence}
+func Check(evidenceFile io.Reader, trust *proof.Trust) (*MisbehaviourError, error) {
+	limited := &io.LimitedReader{R: evidenceFile, N: MaxEvidence}
 	in := bufio.NewReader(limited)
 	line, _ := in.ReadBytes('\n') // a truncated line fails to parse below
 	limited.N = math.MaxInt64

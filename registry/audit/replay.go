@@ -54,15 +54,15 @@ func (r *Replay) add(l merkle.Leaf) error {
 // number, the seal must have the same number.
 func (r *Replay) End() error { return r.rules.End() }
 
-// ReadLeaves reads n leaves of 82 bytes, and passes them to the callback in batches of a few thousand.
-func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
-	run := min(max(n, 0), 4096)
+// ReadLeaves reads leafCount leaves of 82 bytes, and passes them to the callback in batches of a few thousand.
+func ReadLeaves(source io.Reader, leafCount int64, onBatch func([]merkle.Leaf) error) error {
+	run := min(max(leafCount, 0), 4096)
 	raw := make([]byte, run*merkle.LeafSize)
 	leaves := make([]merkle.Leaf, run)
 
-	for ; n > 0; n -= run {
-		leaves = leaves[:min(n, run)]
-		_, err := io.ReadFull(from, raw[:len(leaves)*merkle.LeafSize])
+	for ; leafCount > 0; leafCount -= run {
+		leaves = leaves[:min(leafCount, run)]
+		_, err := io.ReadFull(source, raw[:len(leaves)*merkle.LeafSize])
 		for i := 0; i < len(leaves) && err == nil; i++ {
 			leaves[i], err = merkle.ParseLeaf(raw[i*merkle.LeafSize:][:merkle.LeafSize])
 		}
@@ -70,7 +70,7 @@ func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
 			return fmt.Errorf("read leaves: %w", err)
 		}
 
-		if err := each(leaves); err != nil {
+		if err := onBatch(leaves); err != nil {
 			return err
 		}
 	}

@@ -16,8 +16,8 @@ const maxEndpoints = 16
 
 // Follow returns a client for the country that a Misdirected error refers to. It returns nil for any other error, if
 // Options.Abroad is not set, or if the error has no usable endpoints.
-func (c *Client) Follow(err error) *Client {
-	e, ok := errors.AsType[*registry.Error](err)
+func (c *Client) Follow(misdirectedErr error) *Client {
+	e, ok := errors.AsType[*registry.Error](misdirectedErr)
 	if !ok || e.Kind != registry.Misdirected {
 		return nil
 	}
@@ -70,8 +70,8 @@ func (c *Client) followReferral(ctx context.Context, l wire.ResolveLine) wire.Re
 }
 
 // SubmitWith submits a statement together with another country's bundle, which the registry needs to verify the statement. The
-// path is wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. The pages are the text that Bundle returns. SubmitWith
-// returns the same errors as Submit.
-func (c *Client) SubmitWith(ctx context.Context, path, statement string, pages []byte) (Result, error) {
-	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, pages)))
+// path is wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. foreignBundle is the text that Bundle returns.
+// SubmitWith returns the same errors as Submit.
+func (c *Client) SubmitWith(ctx context.Context, path, statement string, foreignBundle []byte) (Result, error) {
+	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, foreignBundle)))
 }

@@ -12,15 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Bundle fetches all pages of a record's inclusion or absence proof, and joins them. If sealed is true, the node first waits
-// until everything in the proof is published, including this client's writes. The result "text" holds the pages, one per line,
+// Bundle fetches all pages of a record's inclusion or absence proof, and joins them. If waitUntilPublished is true, the node
+// first waits until everything in the proof is published, including this client's writes. rawPages holds the pages, one per line,
 // for proof.ParsePages. The bundle proves nothing until proof.Verify accepts it.
 //
 // The error's kind is Misdirected, NotFound for an unknown version, or one of those common to all reads (see Record).
-func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, sealed bool) (joined *proof.Bundle, text []byte, err error) {
+func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query,
+	waitUntilPublished bool) (joined *proof.Bundle, rawPages []byte, err error) {
 	long := c.options.Long
 	for range proof.MaxPages {
-		if long != nil && len(text) > proof.MaxBundle {
+		if long != nil && len(rawPages) > proof.MaxBundle {
 			done, err := long(ctx)
 			long = nil
 			if err != nil {
@@ -29,7 +30,7 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 			defer done()
 		}
 
-		r := c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures)
+		r := c.read(wire.BundlePath(id, q, waitUntilPublished && joined == nil)).disclosing(q.Disclosures)
 		a, err := c.fetch(ctx, r.expecting(formBundle, proof.MaxBundle))
 		if err != nil {
 			return nil, nil, err
@@ -37,18 +38,18 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		if joined, err = joinPage(joined, a.body, id, q.Version); err != nil {
 			return nil, nil, err
 		}
-		text = append(append(text, a.body...), '\n')
+		rawPages = append(append(rawPages, a.body...), '\n')
 
 		from, more := joined.Next()
 		if !more {
-			return joined, text, nil
+			return joined, rawPages, nil
 		}
 		if from <= q.From {
 			return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's paging of the proof of %s is stuck: "+
 				"the page after %d entries repeats an earlier one", id, q.From)
 		}
 		q.From = from
-		if len(text) > proof.MaxPagesBytes {
+		if len(rawPages) > proof.MaxPagesBytes {
 			break
 		}
 	}
@@ -73,19 +74,20 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 	return proof.Join(joined, page)
 }
 
-// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. The result "head" is the policy's
-// bundle, without its first policyFrom entries. Use head.WithPart to build the bundle of ids[i] from parts[i]. Nothing is
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. policyBundle omits its first
+// knownPolicies entries. Use its WithPart method to build the bundle of ids[i] from recordParts[i]. Nothing is
 // verified, and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
 //
 // The errors are those common to all reads (see Record).
-func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
-	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom), ids)
+func (c *Client) Bundles(ctx context.Context, ids []registry.ID,
+	knownPolicies uint64) (policyBundle *proof.Bundle, recordParts [][]byte, err error) {
+	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, knownPolicies), ids)
 }
 
 // SealedBundles is like Bundles, but the node first waits until everything in the proofs is published.
 func (c *Client) SealedBundles(ctx context.Context, ids []registry.ID,
-	policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
-	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d&%s=true", wire.PathBundles, wire.ParamPolicyFrom, policyFrom, wire.ParamSealed), ids)
+	knownPolicies uint64) (policyBundle *proof.Bundle, recordParts [][]byte, err error) {
+	return c.bundles(ctx, fmt.Sprintf("%s?%s=%d&%s=true", wire.PathBundles, wire.ParamPolicyFrom, knownPolicies, wire.ParamSealed), ids)
 }
 
 func (c *Client) bundles(ctx context.Context, path string, ids []registry.ID) (head *proof.Bundle, parts [][]byte, err error) {
@@ -140,10 +142,10 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 }
 
 // SubjectBundle fetches the proof of any subject's entry in the map. For the policy's subject, the bundle includes the policy's
-// history. If sealed is true, the node first waits until all its log entries are published, not only this subject's. It returns
-// the same errors as Bundle.
-func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed bool) (*proof.Bundle, error) {
-	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, sealed)
+// history. If waitUntilPublished is true, the node first waits until all its log entries are published, not only this subject's.
+// It returns the same errors as Bundle.
+func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, waitUntilPublished bool) (*proof.Bundle, error) {
+	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, waitUntilPublished)
 	a, err := c.fetch(ctx, c.read(path).expecting(formBundle, proof.MaxBundle))
 	if err != nil {
 		return nil, err

@@ -41,15 +41,15 @@ type Follow struct {
 // no node responds within Options.Retry, but once a live stream has begun, it reconnects indefinitely.
 //
 // The error's kind is Unverifiable if the positions do not increase.
-func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) error) error {
-	r := reader{Follow: f, client: c, each: each, nodes: failover{baseURLs: &c.baseURLs}}
+func (c *Client) Events(ctx context.Context, options Follow, onEvent func(wire.Event) error) error {
+	r := reader{Follow: options, client: c, each: onEvent, nodes: failover{baseURLs: &c.baseURLs}}
 	r.fresh, _ = ctx.Value(freshnessKey{}).(*Freshness)
 	if r.fresh == nil {
 		r.fresh = new(Freshness)
 		ctx = WithFreshness(ctx, r.fresh)
 	}
 	*r.fresh = Freshness{}
-	r.advance(f.After)
+	r.advance(options.After)
 
 	for {
 		err := r.read(ctx)
@@ -59,7 +59,7 @@ func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) err
 			return stop.error
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err == nil && !f.Live:
+		case err == nil && !options.Live:
 			return nil
 		case err == nil:
 			err = registry.Errorf(registry.Unavailable, "the registry ended the stream")

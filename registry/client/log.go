@@ -36,14 +36,14 @@ func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkp
 // FetchTiles fetches, in one round trip, the tiles of a checkpoint that a Merkle proof needs. To learn which tiles those are, it
 // calls dryRun, which must compute the proof from the blank tiles that it is given. This works because the set of tiles depends
 // only on tree sizes. FetchTiles returns the same errors as Leaves.
-func (c *Client) FetchTiles(ctx context.Context, of proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
+func (c *Client) FetchTiles(ctx context.Context, checkpoint proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
 	set := new(tileSet)
 	dryRun(set)
 
 	errs := make([]error, len(set.names))
 	var work sync.WaitGroup
 	for i, name := range set.names {
-		work.Go(func() { set.hashes[i], errs[i] = c.tile(ctx, of, name, len(merkle.Hash{})) })
+		work.Go(func() { set.hashes[i], errs[i] = c.tile(ctx, checkpoint, name, len(merkle.Hash{})) })
 	}
 	work.Wait()
 
@@ -70,21 +70,21 @@ func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
 
 // Tiles returns the hash tiles of a checkpoint's log. The checkpoint need not be published yet. The result fetches each tile on
 // first use, and is not safe for concurrent use.
-func (c *Client) Tiles(ctx context.Context, of proof.Checkpoint) merkle.Tiles {
+func (c *Client) Tiles(ctx context.Context, checkpoint proof.Checkpoint) merkle.Tiles {
 	fetched := make(map[merkle.Tile][]byte)
 	return tiles(func(t merkle.Tile) (_ []byte, err error) {
 		t.Width = 0
 		if fetched[t] == nil {
-			fetched[t], err = c.tile(ctx, of, t, len(merkle.Hash{}))
+			fetched[t], err = c.tile(ctx, checkpoint, t, len(merkle.Hash{}))
 		}
 		return fetched[t], err
 	})
 }
 
-// Leaves fetches up to 256 leaves of a checkpoint's log, starting at leaf 256·index. It does not verify them against the root.
-// The error's kind is NotFound, or one of those common to all reads (see Record).
-func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) ([]merkle.Leaf, error) {
-	raw, err := c.tile(ctx, of, merkle.Tile{Level: merkle.EntriesLevel, Index: index}, 2+merkle.LeafSize)
+// Leaves fetches up to 256 leaves of a checkpoint's log, starting at leaf 256·tileIndex. It does not verify them against the
+// root. The error's kind is NotFound, or one of those common to all reads (see Record).
+func (c *Client) Leaves(ctx context.Context, checkpoint proof.Checkpoint, tileIndex int64) ([]merkle.Leaf, error) {
+	raw, err := c.tile(ctx, checkpoint, merkle.Tile{Level: merkle.EntriesLevel, Index: tileIndex}, 2+merkle.LeafSize)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) (
 	if err != nil {
 		return nil, registry.Errorf(registry.Unverifiable, "cannot read the log entries from %d on: %v: "+
 			"does the registry run a later release?",
-			256*index, err)
+			256*tileIndex, err)
 	}
 	return leaves, nil
 }

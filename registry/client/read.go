@@ -34,10 +34,10 @@ func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error
 }
 
 // History fetches one page of a record's operations. The page has at most limit operations, or the registry's default number if
-// limit is 0. It begins after the operation whose seq is *after. If that pointer is nil, it begins with the first operation.
-func (c *Client) History(ctx context.Context, id registry.ID, after *uint64, limit int) (wire.History, error) {
+// limit is 0. It begins after the operation whose seq is *afterSeq. If that pointer is nil, it begins with the first operation.
+func (c *Client) History(ctx context.Context, id registry.ID, afterSeq *uint64, limit int) (wire.History, error) {
 	var h wire.History
-	_, err := c.do(ctx, c.read(wire.HistoryPath(id, after, limit)).expecting(formHistory, maxPage), &h)
+	_, err := c.do(ctx, c.read(wire.HistoryPath(id, afterSeq, limit)).expecting(formHistory, maxPage), &h)
 	return h, err
 }
 

@@ -31,10 +31,10 @@ import (
 // If ctx has a deadline, an outage's retries take at most half of the time that remains when Resolve first sees the outage. They
 // take less if other countries are still down. Resolve then delivers the last result for each affected identifier. If ctx is
 // cancelled, it delivers none of the waiting results.
-func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
+func (c *Client) Resolve(ctx context.Context, ids []registry.ID, onResult func(wire.ResolveLine) error) error {
 	down := outageDeadlines{}
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
-		b := &resolveBatch{client: c, ids: some, each: each, began: time.Now(), down: down,
+		b := &resolveBatch{client: c, ids: some, each: onResult, began: time.Now(), down: down,
 			held: map[int]heldLine{}, unreachable: map[registry.ID]bool{}}
 		err := b.run(ctx)
 		if s, ok := err.(stopped); ok {

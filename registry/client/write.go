@@ -29,9 +29,9 @@ type Result struct {
 // Submit sends a signed object: an operation or a statement. It is idempotent. The error may have any registry.Kind. If any
 // attempt may have stored the object, the error's CauseCode is "outcome-unknown", whatever the last attempt's kind. Submit the
 // object again to learn the outcome.
-func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
-	how := wire.SubmissionOf(object)
-	return c.submit(ctx, post(how.Path, how.Type, object))
+func (c *Client) Submit(ctx context.Context, signedObject []byte) (Result, error) {
+	how := wire.SubmissionOf(signedObject)
+	return c.submit(ctx, post(how.Path, how.Type, signedObject))
 }
 
 func (c *Client) submit(ctx context.Context, r call) (Result, error) {
@@ -59,14 +59,14 @@ const (
 //
 // SubmitBatch returns early if the connection, the callback or a whole request fails. Operations without a result may or may not
 // have been stored, and are safe to send again.
-func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], each func(wire.BatchLine) error) error {
+func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], onResult func(wire.BatchLine) error) error {
 	var body []byte
 	lines := 0
 	flush := func() error {
 		if lines == 0 {
 			return nil
 		}
-		err := c.sendBatch(ctx, body, lines, each)
+		err := c.sendBatch(ctx, body, lines, onResult)
 		body = nil // not reused: an abandoned request may still be reading it
 		lines = 0
 		return err

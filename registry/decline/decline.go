@@ -15,9 +15,9 @@ import (
 
 const prefix = "declined at operation "
 
-// Reason returns the reason text for a status statement that declines operation seq. The explanation is public, and may be empty.
-func Reason(seq uint64, explanation string) string {
-	reason := prefix + strconv.FormatUint(seq, 10)
+// Reason returns the reason text for a status statement that declines an operation. The explanation is public, and may be empty.
+func Reason(declinedSeq uint64, explanation string) string {
+	reason := prefix + strconv.FormatUint(declinedSeq, 10)
 	if explanation != "" {
 		reason += ": " + explanation
 	}
@@ -41,11 +41,11 @@ func ExtractExplanation(status registry.OrgStatus, reason string) string {
 	return strings.TrimSpace(explanation)
 }
 
-// HasReapplied reports whether an organisation has changed its record since it was declined. head is the seq of its newest
+// HasReapplied reports whether an organisation has changed its record since it was declined. headSeq is the seq of its newest
 // operation.
-func HasReapplied(status registry.OrgStatus, reason string, head uint64) bool {
+func HasReapplied(status registry.OrgStatus, reason string, headSeq uint64) bool {
 	seq, declined := parse(status, reason)
-	return declined && head > seq
+	return declined && headSeq > seq
 }
 
 func parse(status registry.OrgStatus, reason string) (seq uint64, declined bool) {

@@ -20,21 +20,21 @@ type Assertion struct {
 }
 
 // Assert returns an assertion for the gate with this issuer URL. It is valid for one minute.
-func Assert(by Signer, issuer string, now time.Time) (string, error) {
-	m, err := by.sign("JWT", struct {
+func Assert(signer Signer, gateIssuerURL string, now time.Time) (string, error) {
+	m, err := signer.sign("JWT", struct {
 		Iss registry.ID `json:"iss"`
 		Sub registry.ID `json:"sub"`
 		Aud string      `json:"aud"`
 		Jti string      `json:"jti"`
 		Iat int64       `json:"iat"`
 		Exp int64       `json:"exp"`
-	}{by.ID, by.ID, issuer, rand.Text(), now.Unix(), now.Unix() + 60})
+	}{signer.ID, signer.ID, gateIssuerURL, rand.Text(), now.Unix(), now.Unix() + 60})
 	return m.Compact(), err
 }
 
 // ParseAssertion checks the size, format, audience and validity period of an assertion. The error's kind
 // is TooLarge or Invalid. An error about the validity period includes the current time.
-func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
+func ParseAssertion(text, gateIssuerURL string, now time.Time) (*Assertion, error) {
 	var claims struct {
 		Sub registry.ID `json:"sub"`
 		Jti string      `json:"jti"`
@@ -48,9 +48,9 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 		return nil, err
 	case claims.Sub != t.Iss:
 		return nil, invalid("the client assertion has the wrong sub %.80q: expected the same as iss", claims.Sub)
-	case string(t.Aud) != issuer:
+	case string(t.Aud) != gateIssuerURL:
 		return nil, invalid("the client assertion has the wrong aud %.120q: expected the issuer %s, and not the token URL",
-			t.Aud, issuer)
+			t.Aud, gateIssuerURL)
 	}
 
 	if err := checkNonce("jti", claims.Jti); err != nil {

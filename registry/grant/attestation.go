@@ -65,12 +65,12 @@ func digestOf(disclosure string) registry.Digest {
 
 // Sign signs the statement and returns it as an Attestation, with a disclosure for each claim. The signer must use one of the
 // attestor's signing keys, and Sign sets Iss from it. Sign returns the same errors as ParseAttestation.
-func (a Attested) Sign(by Signer) (*Attestation, error) {
+func (a Attested) Sign(signer Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
 		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
 	}
 
-	p := attestationPayload{by.ID, a.Sub, a.Kind.VCT(), a.Assurance, a.Iat, a.Exp, "sha-256", nil}
+	p := attestationPayload{signer.ID, a.Sub, a.Kind.VCT(), a.Assurance, a.Iat, a.Exp, "sha-256", nil}
 	tail := "~"
 	for claim, value := range a.Claims {
 		var salt [16]byte
@@ -85,7 +85,7 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 	}
 	slices.Sort(p.Digests)
 
-	m, err := by.sign(TypAttestation, p)
+	m, err := signer.sign(TypAttestation, p)
 	if err != nil {
 		return nil, err
 	}
@@ -190,10 +190,10 @@ func (a *Attestation) Text() string { return a.Show(a.claimNames()...) }
 func (a *Attestation) claimNames() []string { return slices.Sorted(maps.Keys(a.Claims)) }
 
 // Show returns the attestation with only the given claims disclosed. It ignores claims that the attestation lacks.
-func (a *Attestation) Show(claims ...string) string {
+func (a *Attestation) Show(claimsToDisclose ...string) string {
 	text := a.message.Compact() + "~"
 	for _, claim := range linkKinds[a.Kind].claims {
-		if d := a.disclosures[claim]; d != "" && slices.Contains(claims, claim) {
+		if d := a.disclosures[claim]; d != "" && slices.Contains(claimsToDisclose, claim) {
 			text += d + "~"
 		}
 	}

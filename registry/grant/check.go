@@ -71,9 +71,9 @@ type Strand struct {
 	Class  []string
 }
 
-// In reports whether a passport's record lists the strand. record may be nil.
-func (s Strand) In(record *registry.Record) bool {
-	return record != nil && slices.Contains(record.Strands, s.Digest)
+// In reports whether a passport's record lists the strand. passportRecord may be nil.
+func (s Strand) In(passportRecord *registry.Record) bool {
+	return passportRecord != nil && slices.Contains(passportRecord.Strands, s.Digest)
 }
 
 // Deposit is what a gate has stored about a grant. Times are seconds since 1970.
@@ -125,27 +125,27 @@ type Facts struct {
 
 // Check decides whether a grant allows an operation on one of its strands. The error is an
 // *Error with the first Reason that applies.
-func Check(g *Content, f *Facts) error {
-	if err := CheckScope(g, f); err != nil {
+func Check(grant *Content, facts *Facts) error {
+	if err := CheckScope(grant, facts); err != nil {
 		return err
 	}
-	if err := checkParties(g, f); err != nil {
+	if err := checkParties(grant, facts); err != nil {
 		return err
 	}
-	if err := checkKeys(g, f); err != nil {
+	if err := checkKeys(grant, facts); err != nil {
 		return err
 	}
-	if err := checkStrand(g, f); err != nil {
+	if err := checkStrand(grant, facts); err != nil {
 		return err
 	}
-	return checkFrequency(g, f)
+	return checkFrequency(grant, facts)
 }
 
 // CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate needs no registry lookup to
 // reject a grant that has ended.
-func CheckScope(g *Content, f *Facts) error {
-	linksOnly := f.Path == "" && f.Action == "" && g.LinksAlone()
-	switch d := f.Deposit; {
+func CheckScope(grant *Content, facts *Facts) error {
+	linksOnly := facts.Path == "" && facts.Action == "" && grant.LinksAlone()
+	switch d := facts.Deposit; {
 	case d.Stopped == Revoked:
 		return Errorf(Revoked, "the grant was revoked; ask the holder for a new one")
 	case d.Stopped == Replaced:
@@ -153,18 +153,18 @@ func CheckScope(g *Content, f *Facts) error {
 		e.Provider = d.Provider
 		e.Successor = d.Successor
 		return e
-	case d.Stopped == Expired || f.Now.Unix() >= g.Exp:
-		e := Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
-		e.Exp = g.Exp
+	case d.Stopped == Expired || facts.Now.Unix() >= grant.Exp:
+		e := Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(grant.Exp))
+		e.Exp = grant.Exp
 		return e
 	case d.Stopped == StrandGone:
 		return Errorf(StrandGone, "the holder has left this vault, and may have moved the grant to another one")
 	case d.Stopped != "":
 		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
-	case !slices.Contains(g.Paths, f.Path) && !linksOnly:
+	case !slices.Contains(grant.Paths, facts.Path) && !linksOnly:
 		return Errorf(OutsideGrant, "the grant does not cover this path: use the locations listed in the token response")
-	case f.Action != "" && !g.Allows(f.Action):
-		return Errorf(OutsideGrant, "the grant allows only the actions %v", g.Actions)
+	case facts.Action != "" && !grant.Allows(facts.Action):
+		return Errorf(OutsideGrant, "the grant allows only the actions %v", grant.Actions)
 	}
 	return nil
 }

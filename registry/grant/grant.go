@@ -47,15 +47,15 @@ func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
 
 // Sign signs the content and returns the grant. It sets V and Iss, and fills in Jti if it is empty. The signer must use one of
 // the passport's grant keys. Sign returns the same errors as Parse.
-func (c Content) Sign(by Signer) (*Grant, error) {
+func (c Content) Sign(signer Signer) (*Grant, error) {
 	c.V = 1
-	c.Iss = by.ID
+	c.Iss = signer.ID
 	if c.Jti == "" {
 		var random [16]byte
 		rand.Read(random[:])
 		c.Jti = jws.EncodeBase64(random[:])
 	}
-	m, err := by.sign(TypGrant, c)
+	m, err := signer.sign(TypGrant, c)
 	if err != nil {
 		return nil, err
 	}
@@ -107,18 +107,18 @@ func (g *Grant) Successor(now time.Time) Content {
 
 // Succeeds checks that c is a valid successor of an earlier grant, given that grant's ID and content. The error's kind is
 // Invalid.
-func (c *Content) Succeeds(name Name, old *Content) error {
-	moreShapes := old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes))
+func (c *Content) Succeeds(oldGrantID Name, oldContent *Content) error {
+	moreShapes := oldContent.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, oldContent.Shapes))
 	switch {
-	case c.Replaces != name:
-		return invalid("the successor grant does not say that it replaces %s", name)
-	case c.Iss != old.Iss:
-		return invalid("the successor grant was issued by %s: expected one issued by %s", c.Iss, old.Iss)
-	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
-		return invalid("the successor grant must have the same company, epoch and nonce as the grant that it replaces, %s", name)
-	case moreShapes || c.Since < old.Since:
+	case c.Replaces != oldGrantID:
+		return invalid("the successor grant does not say that it replaces %s", oldGrantID)
+	case c.Iss != oldContent.Iss:
+		return invalid("the successor grant was issued by %s: expected one issued by %s", c.Iss, oldContent.Iss)
+	case c.Grantee != oldContent.Grantee || c.Nonce != oldContent.Nonce:
+		return invalid("the successor grant must have the same company, epoch and nonce as the grant that it replaces, %s", oldGrantID)
+	case moreShapes || c.Since < oldContent.Since:
 		return invalid("the successor grant covers more record shapes or earlier months than the grant %s that it replaces, "+
-			"which is not allowed", name)
+			"which is not allowed", oldGrantID)
 	}
 	return nil
 }

@@ -158,17 +158,17 @@ func (c *Content) checkLinks() error {
 
 // Answers checks that the grant carries exactly the requested identity links, and discloses only claims that were requested. It
 // does not verify the links. The error's kind is Invalid.
-func (c *Content) Answers(asked []LinkAsk) error {
-	shown, err := Ask{Links: asked}.LinksIn(c)
+func (c *Content) Answers(requestedLinks []LinkAsk) error {
+	shown, err := Ask{Links: requestedLinks}.LinksIn(c)
 	if err != nil {
 		return err
 	}
-	for i, l := range asked {
+	for i, l := range requestedLinks {
 		if !subset(shown[i].claimNames(), l.all()) {
 			return invalid("the %s identity link reveals a claim that was not asked for", l.Kind)
 		}
 	}
-	if len(c.Links) != len(asked) {
+	if len(c.Links) != len(requestedLinks) {
 		return invalid("the grant includes an identity link that was not asked for")
 	}
 	return nil

@@ -57,7 +57,7 @@ type offerClaims struct {
 
 // Sign signs the listing and returns the offer, which is valid for the given duration from now. The signer must use one of the
 // company's signing keys. Sign returns the same errors as ParseOffer.
-func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
+func (l Listing) Sign(signer Signer, now time.Time, validFor time.Duration) (*Offer, error) {
 	if l.State != "" || l.Nonce != "" {
 		return nil, invalid("an offer is for anybody, so it must not have the field 'state' or 'nonce', " +
 			"which belong in a request to one person")
@@ -67,8 +67,8 @@ func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, er
 	if err != nil {
 		return nil, err
 	}
-	m, err := by.sign(TypOffer,
-		offerClaims{1, by.ID, l.ID, now.Unix(), now.Add(valid).Unix(), l.Title, l.Tags, l.RedirectURI, details})
+	m, err := signer.sign(TypOffer,
+		offerClaims{1, signer.ID, l.ID, now.Unix(), now.Add(validFor).Unix(), l.Title, l.Tags, l.RedirectURI, details})
 	if err != nil {
 		return nil, err
 	}
@@ -155,10 +155,11 @@ func (o *Offer) Check(company Party, now time.Time) error {
 	return o.Request().Check(company, now)
 }
 
-// VerifyAt checks only that the company signed the offer with a key that it had at the signing time. ring is the keyring from the
-// company's verified history. A company calls VerifyAt before trusting its own offers file. The error's kind is BadSignature.
-func (o *Offer) VerifyAt(ring registry.Keyring) error {
-	for _, k := range ring.At(o.Issued) {
+// VerifyAt checks only that the company signed the offer with a key that it had at the signing time. companyKeys is the keyring
+// from the company's verified history. A company calls VerifyAt before trusting its own offers file. The error's kind is
+// BadSignature.
+func (o *Offer) VerifyAt(companyKeys registry.Keyring) error {
+	for _, k := range companyKeys.At(o.Issued) {
 		if public, err := jws.ParseMultikey(string(k.Key)); err == nil && k.ID == o.jwt.keyID && o.message.Verify(public) == nil {
 			return nil
 		}
@@ -183,14 +184,14 @@ func (c *Content) OfferID() string {
 	return ""
 }
 
-// AcceptedBy checks that the grant g was given in response to this offer, and matches its terms. The error's kind is Invalid.
-func (o *Offer) AcceptedBy(g *Content) error {
-	if g.OfferID() != o.ID {
+// AcceptedBy checks that the grant was given in response to this offer, and matches its terms. The error's kind is Invalid.
+func (o *Offer) AcceptedBy(grant *Content) error {
+	if grant.OfferID() != o.ID {
 		return invalid("the grant was not given in response to the offer %s", o.ID)
 	}
 	asked := o.Ask
-	asked.Nonce = g.Nonce
-	return asked.AnsweredBy(g, o.Company)
+	asked.Nonce = grant.Nonce
+	return asked.AnsweredBy(grant, o.Company)
 }
 
 // OffersURL returns the URL at which a company with this accredited domain serves its offers.
@@ -213,11 +214,11 @@ type OfferLine struct {
 //
 // To bound the number of signature checks, it checks at most MaxOffers lines, valid or not. Skipped lines do not count. If the
 // file has more lines to check, the result ends with an extra entry that says so.
-func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []OfferLine {
+func CheckOffers(offersFile []byte, companyID registry.ID, company Party, now time.Time) []OfferLine {
 	var all []OfferLine
 	number := 0
 	seen := map[string]bool{}
-	for text := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) {
+	for text := range bytes.Lines(bytes.TrimPrefix(offersFile, []byte("\ufeff"))) {
 		number++
 		text = bytes.TrimSpace(text)
 		if len(text) == 0 || text[0] == '#' {
@@ -233,8 +234,8 @@ func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []Of
 		l.Offer, l.Err = ParseOffer(string(text))
 		switch {
 		case l.Err != nil:
-		case l.Offer.Company != id:
-			l.Err = registry.Errorf(registry.Forbidden, "the offer %s belongs to %s, not to %s", l.Offer.ID, l.Offer.Company, id)
+		case l.Offer.Company != companyID:
+			l.Err = registry.Errorf(registry.Forbidden, "the offer %s belongs to %s, not to %s", l.Offer.ID, l.Offer.Company, companyID)
 		case seen[l.Offer.ID]:
 			l.Err = invalid("an earlier line has an offer with the id %s", l.Offer.ID)
 		default:

@@ -70,19 +70,21 @@ var (
 // Allows reports whether p includes the action.
 func (p Permission) Allows(a Action) bool { return slices.Contains(p.Actions, a) }
 
-// Equal reports whether p and o are equivalent. It ignores the order of actions, classes and shapes.
-func (p Permission) Equal(o Permission) bool {
-	for _, x := range []*Permission{&p, &o} {
+// Equal reports whether p and other are equivalent. It ignores the order of actions, classes and shapes.
+func (p Permission) Equal(other Permission) bool {
+	for _, x := range []*Permission{&p, &other} {
 		x.Actions = slices.Sorted(slices.Values(x.Actions))
 		x.Class = slices.Sorted(slices.Values(x.Class))
 		x.Shapes = slices.Sorted(slices.Values(x.Shapes))
 	}
-	return reflect.DeepEqual(p, o)
+	return reflect.DeepEqual(p, other)
 }
 
 // Covers reports whether a strand with these classes may be granted. The strand must have at least one class, and p must include
 // all of the strand's classes.
-func (p Permission) Covers(class []string) bool { return len(class) > 0 && subset(class, p.Class) }
+func (p Permission) Covers(strandClasses []string) bool {
+	return len(strandClasses) > 0 && subset(strandClasses, p.Class)
+}
 
 // within reports whether one of the accredited uses allows p for a grant with the given lifetime, in seconds.
 func (p Permission) within(uses []registry.Purpose, life int64) bool {

@@ -54,17 +54,17 @@ type Receipt struct {
 
 // Sign signs the content and returns the receipt. It sets V and Iss. The signer must use one of the provider's signing keys. The
 // error's kind is Invalid.
-func (c ReceiptContent) Sign(by Signer) (*Receipt, error) {
+func (c ReceiptContent) Sign(signer Signer) (*Receipt, error) {
 	c.V = 1
-	c.Iss = by.ID
+	c.Iss = signer.ID
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	m, err := by.sign(TypReceipt, c)
+	m, err := signer.sign(TypReceipt, c)
 	if err != nil {
 		return nil, err
 	}
-	return &Receipt{c, Name(m.Name()), by.KeyID, m}, nil
+	return &Receipt{c, Name(m.Name()), signer.KeyID, m}, nil
 }
 
 // ParseReceipt checks the size and format of a receipt. The error's kind is TooLarge or Invalid.
@@ -102,13 +102,13 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 	return r.message.Verify(public)
 }
 
-// VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is the keyring
+// VerifyAt checks the signature with the keys that the provider had at the receipt's time. providerKeys is the keyring
 // from the provider's verified history. The error is KeyGone, or of kind BadSignature.
-func (r *Receipt) VerifyAt(ring registry.Keyring) error {
+func (r *Receipt) VerifyAt(providerKeys registry.Keyring) error {
 	var err error = Errorf(KeyGone, "the receipt is dated %s, but the provider %s was not using the key %s at that time, "+
 		"or has since declared the key stolen",
 		date(r.Iat), r.Iss, r.KeyID)
-	for _, k := range ring.At(time.Unix(r.Iat, 0)) {
+	for _, k := range providerKeys.At(time.Unix(r.Iat, 0)) {
 		if k.ID != r.KeyID {
 			continue
 		}
@@ -176,37 +176,37 @@ func (c *ReceiptContent) check() error {
 // Chains holds the last receipt of each grant, in order to check that receipts form a chain.
 type Chains map[Name]*Receipt
 
-// Add checks that r is the next receipt of its grant. The caller must verify r first. After a gap or a fork,
-// the chain continues from r, so each fault is reported once. The error's kind is Unverifiable.
-func (c Chains) Add(r *Receipt) error {
-	last := c[r.Grant]
-	if last != nil && last.Name == r.Name {
+// Add checks that the receipt is the next of its grant. The caller must verify it first. After a gap or a fork,
+// the chain continues from this receipt, so each fault is reported once. The error's kind is Unverifiable.
+func (c Chains) Add(receipt *Receipt) error {
+	last := c[receipt.Grant]
+	if last != nil && last.Name == receipt.Name {
 		return nil
 	}
 	if last != nil && last.Event.Ends() {
-		if r.Seq > last.Seq && (r.Event == EventRestored || r.Event.Ends()) { // a restored gate may issue the final receipt again
+		if receipt.Seq > last.Seq && (receipt.Event == EventRestored || receipt.Event.Ends()) { // a restored gate may issue the final receipt again
 			return nil
 		}
 		return registry.Errorf(registry.Unverifiable,
 			"the receipts contradict each other: receipt %d of grant %s says %s, although receipt %d says %s: keep both, "+
 				"as signed evidence against %s",
-			r.Seq, r.Grant, r.Event, last.Seq, last.Event, r.Iss)
+			receipt.Seq, receipt.Grant, receipt.Event, last.Seq, last.Event, receipt.Iss)
 	}
 
-	c[r.Grant] = r
+	c[receipt.Grant] = receipt
 	switch {
-	case last == nil && r.Seq == 0:
+	case last == nil && receipt.Seq == 0:
 		return nil
 	case last == nil:
-		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts before number %d are missing", r.Grant, r.Seq)
-	case r.Event == EventRestored && r.Seq > last.Seq && r.Iss == last.Iss:
+		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts before number %d are missing", receipt.Grant, receipt.Seq)
+	case receipt.Event == EventRestored && receipt.Seq > last.Seq && receipt.Iss == last.Iss:
 		return nil
-	case r.Seq > last.Seq+1:
-		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts between %d and %d are missing", r.Grant, last.Seq, r.Seq)
-	case r.Seq != last.Seq+1 || r.Prev != last.Name || r.Iss != last.Iss:
+	case receipt.Seq > last.Seq+1:
+		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts between %d and %d are missing", receipt.Grant, last.Seq, receipt.Seq)
+	case receipt.Seq != last.Seq+1 || receipt.Prev != last.Name || receipt.Iss != last.Iss:
 		return registry.Errorf(registry.Unverifiable, "grant %s: receipt %d does not follow receipt %d, "+
 			"so the provider %s has two histories of this grant that contradict each other",
-			r.Grant, r.Seq, last.Seq, r.Iss)
+			receipt.Grant, receipt.Seq, last.Seq, receipt.Iss)
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ var levels = map[Kind]slog.Level{
 
 // Reporter reports an event. Its second argument is a sentence that tells the operator what happened and what to do. The fields
 // are key-value pairs, as in package slog. Any goroutine may call a Reporter.
-type Reporter func(kind Kind, what string, fields ...any)
+type Reporter func(kind Kind, message string, fields ...any)
 
 // NewReporter returns a Reporter that writes to log.
 func NewReporter(log *slog.Logger) Reporter {

@@ -32,9 +32,9 @@ func ProveSubject(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Ope
 	return opening, proof, err
 }
 
-// PublishedMap returns the map as of the last published checkpoint, whose log size is t.PublishedSize. The argument "since" must
+// PublishedMap returns the map as of the last published checkpoint, whose log size is t.PublishedSize. unpublishedLeaves must
 // hold all leaves that were added after that checkpoint.
-func (t Trees) PublishedMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
+func (t Trees) PublishedMap(r pebble.Reader, unpublishedLeaves []merkle.Leaf) (m merkle.Map, err error) {
 	rows, err := openRows(r)
 	if err != nil {
 		return m, err
@@ -43,7 +43,7 @@ func (t Trees) PublishedMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map,
 
 	sameSubject := func(a, b merkle.Leaf) bool { return a.Subject() == b.Subject() }
 	var changes []merkle.Change
-	for _, l := range slices.CompactFunc(sortedBySubject(since), sameSubject) {
+	for _, l := range slices.CompactFunc(sortedBySubject(unpublishedLeaves), sameSubject) {
 		_, row, err := rows.Seek(l.Subject())
 		if err != nil {
 			return m, err
@@ -73,14 +73,14 @@ func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	return b.Set(linkKey(l.Subject(), before.Count), append(before.Chain[:], l.Bytes()...), nil)
 }
 
-// StrandChainHash returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
-func StrandChainHash(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
-	if count == 0 {
+// StrandChainHash returns the hash chain over the first leafCount leaves of a strand. The strand must have more leaves than that.
+func StrandChainHash(r pebble.Reader, strand merkle.Key, leafCount uint64) (chain merkle.Hash, err error) {
+	if leafCount == 0 {
 		return chain, nil
 	}
-	link, closer, err := r.Get(linkKey(strand, count))
+	link, closer, err := r.Get(linkKey(strand, leafCount))
 	if err != nil {
-		return chain, fmt.Errorf("cannot read link %d of a strand's hash chain: %w", count, err)
+		return chain, fmt.Errorf("cannot read link %d of a strand's hash chain: %w", leafCount, err)
 	}
 	copy(chain[:], link)
 	return chain, closer.Close()

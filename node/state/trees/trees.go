@@ -98,14 +98,14 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 
 // Seal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given timeline
 // number, which changes with each restore, and the given time, in Unix milliseconds.
-func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timeline uint64, time int64) (Trees, merkle.Leaf, error) {
+func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timelineNumber uint64, unixMillis int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
 	}
 
-	seal, err := merkle.NewSeal(next.Map.Root(), timeline, time)
+	seal, err := merkle.NewSeal(next.Map.Root(), timelineNumber, unixMillis)
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
 	}

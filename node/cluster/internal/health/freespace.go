@@ -28,8 +28,8 @@ type FreeSpaceGuard struct {
 }
 
 // NewFreeSpaceGuard returns a guard for the file system that holds dir. It takes the first measurement.
-func NewFreeSpaceGuard(disk Disk, dir string, reserve uint64) *FreeSpaceGuard {
-	f := &FreeSpaceGuard{disk: disk, dir: dir, reserve: reserve}
+func NewFreeSpaceGuard(disk Disk, dir string, reservedBytes uint64) *FreeSpaceGuard {
+	f := &FreeSpaceGuard{disk: disk, dir: dir, reserve: reservedBytes}
 	f.refresh()
 	return f
 }

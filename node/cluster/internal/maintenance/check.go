@@ -19,7 +19,7 @@ type ComparisonRequest struct {
 }
 
 // Check makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
-func (c *StateComparer) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
+func (c *StateComparer) Check(ctx context.Context, alsoCheckDisks bool) (wire.CheckReport, error) {
 	release, err := c.Life.KeepStateStoreOpen()
 	if err != nil {
 		return wire.CheckReport{}, err
@@ -30,7 +30,7 @@ func (c *StateComparer) Check(ctx context.Context, full bool) (wire.CheckReport,
 
 	var result wire.CheckReport
 	err = c.Leader.RetryUntilLeader(ctx, func() (err error) {
-		result, err = c.sendCheck(ctx, ComparisonRequest{Full: full})
+		result, err = c.sendCheck(ctx, ComparisonRequest{Full: alsoCheckDisks})
 		return err
 	})
 	return result, err

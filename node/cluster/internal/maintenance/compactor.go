@@ -97,8 +97,8 @@ func (c *Compactor) trim(keep uint64) error {
 
 // Truncate deletes the oldest entries of the Raft log, and keeps the given number, but at least one. It makes Raft take a
 // snapshot, which flushes the state before any entry is deleted. The caller holds CompactionLock.
-func (c *Compactor) Truncate(keep uint64) error {
-	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(keep, 1) }); err != nil {
+func (c *Compactor) Truncate(entriesToKeep uint64) error {
+	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(entriesToKeep, 1) }); err != nil {
 		return err
 	}
 

@@ -128,9 +128,9 @@ func (c *StateComparer) stopMember(ctx context.Context, name string, request Sta
 
 // HandleStateMismatch stops this node and keeps it from restarting on this state. It does so only if the request comes from the
 // current leader, and this node's hash really differs from the one in the request.
-func (c *StateComparer) HandleStateMismatch(from string, request StateMismatchRequest) {
+func (c *StateComparer) HandleStateMismatch(fromNode string, request StateMismatchRequest) {
 	hash, known := c.Hasher.hashAt(request.Index)
-	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
+	if fromNode != c.Raft.LeaderName() || !known || hash == request.Hash {
 		return
 	}
 	c.Quarantine.StopAndBlockRestart(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s",
@@ -138,10 +138,10 @@ func (c *StateComparer) HandleStateMismatch(from string, request StateMismatchRe
 }
 
 // HasStateMismatch reports whether the member's state differed in its last periodic comparison.
-func (c *StateComparer) HasStateMismatch(name string) bool {
+func (c *StateComparer) HasStateMismatch(nodeName string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.differs[name]
+	return c.differs[nodeName]
 }
 
 // swapDiffers records whether a member's state differs, and returns the previous value.

@@ -42,15 +42,15 @@ const (
 
 // BeginSnapshotTransfer records that the snapshot at the given index is being sent to a member. The caller must call the returned
 // function when the transfer is over.
-func (r *RaftLogRetention) BeginSnapshotTransfer(name string, index uint64) (end func()) {
+func (r *RaftLogRetention) BeginSnapshotTransfer(toNode string, snapshotIndex uint64) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if r.receivers == nil {
 		r.receivers = make(map[string]*receiver)
 	}
-	added := &receiver{index: index}
-	r.receivers[name] = added
+	added := &receiver{index: snapshotIndex}
+	r.receivers[toNode] = added
 
 	// Keep the entries even if the transfer failed, because the snapshot may have arrived and only the reply been lost.
 	return func() {
@@ -96,14 +96,14 @@ func (r *RaftLogRetention) LowestIndexNeededLocally() (index uint64) {
 }
 
 // RecordIndexNeededByPeer records the lowest Raft index that must be kept, as reported by the named node.
-func (r *RaftLogRetention) RecordIndexNeededByPeer(from string, index uint64) {
+func (r *RaftLogRetention) RecordIndexNeededByPeer(peerName string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if r.peerIndexes == nil {
 		r.peerIndexes = make(map[string]peerIndex)
 	}
-	r.peerIndexes[from] = peerIndex{index, time.Now()}
+	r.peerIndexes[peerName] = peerIndex{index, time.Now()}
 }
 
 // LowestIndexNeededInCluster returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there

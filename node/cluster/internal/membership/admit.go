@@ -17,18 +17,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. process is the
-// ID of the calling process, which tells apart two processes that use the same node name.
+// ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. processID
+// identifies the calling process, and tells apart two processes that use the same node name.
 //
-// Admit first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
+// It first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
 // acknowledged before it lost them. The autopilot promotes it again when it has caught up.
-func (c *Changer) ReadmitAsNonvoter(ctx context.Context, name string, process uint64) (startup.AdmitReply, error) {
+func (c *Changer) ReadmitAsNonvoter(ctx context.Context, nodeName string, processID uint64) (startup.AdmitReply, error) {
 	term := c.Leader.Leading()
 	if term == nil {
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
-	if !startup.IsMember(c.Raft.Members(), name) { // checked before locking, so a removed node cannot block changes
-		return startup.AdmitReply{}, notMemberError(name)
+	if !startup.IsMember(c.Raft.Members(), nodeName) { // checked before locking, so a removed node cannot block changes
+		return startup.AdmitReply{}, notMemberError(nodeName)
 	}
 	if err := c.lock(ctx); err != nil {
 		return startup.AdmitReply{}, err
@@ -39,19 +39,19 @@ func (c *Changer) ReadmitAsNonvoter(ctx context.Context, name string, process ui
 	if err := c.Reads.ReadAsLeader(ctx); err != nil {
 		return startup.AdmitReply{}, err
 	}
-	if err := c.checkNotRunning(ctx, name, process); err != nil {
+	if err := c.checkNotRunning(ctx, nodeName, processID); err != nil {
 		return startup.AdmitReply{}, err
 	}
 
 	// Drop the member's status reports from before the data loss. Those reports say that the member has caught up, so the
 	// autopilot would promote it at once. Drop the reports again at the end, in case a delayed one arrives meanwhile.
-	c.Reports.Forget(name)
-	defer c.Reports.Forget(name)
+	c.Reports.Forget(nodeName)
+	defer c.Reports.Forget(nodeName)
 
-	if err := c.demote(ctx, name); err != nil {
+	if err := c.demote(ctx, nodeName); err != nil {
 		return startup.AdmitReply{}, err
 	}
-	return c.admitReply(term, name)
+	return c.admitReply(term, nodeName)
 }
 
 // checkNotRunning refuses the admission if another process with data responds at the member's address. That happens when a node's

@@ -75,13 +75,13 @@ type Changer struct {
 	Changing *semaphore.Weighted
 }
 
-func (c *Changer) Remove(ctx context.Context, name string) error {
-	return c.send(ctx, Request{Change: ChangeRemove, Name: name})
+func (c *Changer) Remove(ctx context.Context, nodeName string) error {
+	return c.send(ctx, Request{Change: ChangeRemove, Name: nodeName})
 }
 
-// TransferLeadership transfers leadership to the named voter or, if name is empty, to the healthiest one.
-func (c *Changer) TransferLeadership(ctx context.Context, name string) error {
-	return c.send(ctx, Request{Change: ChangeTransfer, Name: name})
+// TransferLeadership transfers leadership to the named voter or, if toNode is empty, to the healthiest one.
+func (c *Changer) TransferLeadership(ctx context.Context, toNode string) error {
+	return c.send(ctx, Request{Change: ChangeTransfer, Name: toNode})
 }
 
 // send calls SendToLeaderOnce, and retries while there is no leader.
@@ -120,7 +120,7 @@ func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 }
 
 // Handle executes a request on the leader, and logs which node sent it.
-func (c *Changer) Handle(ctx context.Context, from string, request Request) error {
+func (c *Changer) Handle(ctx context.Context, fromNode string, request Request) error {
 	if c.Leader.Leading() == nil {
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
@@ -140,9 +140,9 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 		return peerrpc.ErrNoLeader
 	}
 
-	what := fmt.Sprintf("node %s asks to %s", from, request.describe())
+	what := fmt.Sprintf("node %s asks to %s", fromNode, request.describe())
 	c.Event(event.ChangeRequested, what,
-		"from", from, "change", fmt.Sprintf("%.20s", request.Change), "member", fmt.Sprintf("%.63s", request.Name))
+		"from", fromNode, "change", fmt.Sprintf("%.20s", request.Change), "member", fmt.Sprintf("%.63s", request.Name))
 
 	switch request.Change {
 	case ChangeJoin:

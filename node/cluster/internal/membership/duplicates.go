@@ -37,18 +37,18 @@ type DuplicateDetector struct {
 
 // IsDuplicate reports whether the calling process is a duplicate of the named node. For an unknown process it returns false, and
 // checks in the background which process listens at the node's address.
-func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
+func (d *DuplicateDetector) IsDuplicate(nodeName string, processID uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	switch {
-	case process == 0: // offline recovery from quorum loss sends no process ID
+	case processID == 0: // offline recovery from quorum loss sends no process ID
 		return false
-	case d.original[name] == process:
+	case d.original[nodeName] == processID:
 		return false
-	case d.duplicate[name] == process:
+	case d.duplicate[nodeName] == processID:
 		return true
-	case d.checking[name]:
+	case d.checking[nodeName]:
 		return false
 	}
 
@@ -57,8 +57,8 @@ func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
 		d.duplicate = make(map[string]uint64)
 		d.checking = make(map[string]bool)
 	}
-	d.checking[name] = true
-	d.Life.Go(func() { d.findOriginal(name, process) })
+	d.checking[nodeName] = true
+	d.Life.Go(func() { d.findOriginal(nodeName, processID) })
 	return false
 }
 
@@ -106,9 +106,9 @@ func (d *DuplicateDetector) SendHello(ctx context.Context, peer peerrpc.Peer) st
 }
 
 // HandleHello replies to another node's hello, unless the sender is a duplicate.
-func (d *DuplicateDetector) HandleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
-	if d.IsDuplicate(from, request.ProcessID) {
+func (d *DuplicateDetector) HandleHello(fromNode string, request startup.HelloRequest) (startup.HelloReply, error) {
+	if d.IsDuplicate(fromNode, request.ProcessID) {
 		return startup.HelloReply{}, peerrpc.ErrDuplicateNode
 	}
-	return d.Others.BuildHelloReply(from)
+	return d.Others.BuildHelloReply(fromNode)
 }

@@ -16,7 +16,7 @@ import (
 
 // Join adds a node as a nonvoter, or changes a member's address. It then waits until the node serves reads and has been promoted
 // to voter by the autopilot. A replica never votes, so it only has to serve reads.
-func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) error {
+func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, asReplica bool) error {
 	if err := peer.Validate(); err != nil {
 		return registry.Errorf(registry.Invalid, "%s", err.Error())
 	}
@@ -27,7 +27,7 @@ func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) err
 		return err
 	}
 
-	request := Request{Change: ChangeJoin, Name: peer.Name, Address: peer.Address, Replica: replica}
+	request := Request{Change: ChangeJoin, Name: peer.Name, Address: peer.Address, Replica: asReplica}
 	if err := c.send(ctx, request); err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) err
 	if err := c.Reads.ReadIndex(ctx); err != nil {
 		return err
 	}
-	return c.awaitJoined(ctx, peer.Name, replica)
+	return c.awaitJoined(ctx, peer.Name, asReplica)
 }
 
 // checkConfiguredAddress rejects an address that differs from the one in this node's settings. The settings take precedence over

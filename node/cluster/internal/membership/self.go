@@ -32,8 +32,8 @@ type OwnMembership struct {
 // IsSoleVoter reports whether this node is the only voter, and has led since it started.
 func (s *OwnMembership) IsSoleVoter() bool { return s.soleVoter.Load() }
 
-func (s *OwnMembership) RefreshSoleVoterStatus(hasLed bool) {
-	s.soleVoter.Store(hasLed && startup.IsSoleVoter(s.Raft.Members(), s.Name))
+func (s *OwnMembership) RefreshSoleVoterStatus(hasBeenLeader bool) {
+	s.soleVoter.Store(hasBeenLeader && startup.IsSoleVoter(s.Raft.Members(), s.Name))
 }
 
 // IsRemoved reports whether this node is no longer a member.
@@ -72,7 +72,7 @@ func (s *OwnMembership) RemovedError() error {
 }
 
 // RemovalMessage tells the operator that the named node was removed, and what to do about it.
-func RemovalMessage(name string) string {
+func RemovalMessage(nodeName string) string {
 	return fmt.Sprintf("node %s was removed from this registry: stop it, or bring it back by running "+
-		"dcann cluster join --config FILE %s=HOST:PORT on a member", name, name)
+		"dcann cluster join --config FILE %s=HOST:PORT on a member", nodeName, nodeName)
 }

@@ -72,39 +72,39 @@ type Table struct {
 	forgotten map[string]time.Time // the time of each node's last Forget
 }
 
-func (t *Table) Put(name string, r ReceivedReport) {
+func (t *Table) Put(nodeName string, received ReceivedReport) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	if t.latest == nil {
 		t.latest = make(map[string]ReceivedReport)
 	}
-	t.latest[name] = r
+	t.latest[nodeName] = received
 }
 
 // Forget drops the report of a node that has lost its data, and restarts the node's ReportingDuration timer.
-func (t *Table) Forget(name string) {
+func (t *Table) Forget(nodeName string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	delete(t.latest, name)
+	delete(t.latest, nodeName)
 	if t.forgotten == nil {
 		t.forgotten = make(map[string]time.Time)
 	}
-	t.forgotten[name] = time.Now()
+	t.forgotten[nodeName] = time.Now()
 }
 
 // ReportingDuration returns how long a node has been reporting: the time from its last Forget to its latest report. It is 0 if there
 // is no report, and very long if Forget was never called for the node.
-func (t *Table) ReportingDuration(name string) time.Duration {
+func (t *Table) ReportingDuration(nodeName string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	r, ok := t.latest[name]
+	r, ok := t.latest[nodeName]
 	if !ok {
 		return 0
 	}
-	return r.At.Sub(t.forgotten[name])
+	return r.At.Sub(t.forgotten[nodeName])
 }
 
 // All returns a copy of the table, by node name.

@@ -14,8 +14,8 @@ type BaseTransport struct {
 }
 
 // NewLoopback returns the transport of a standalone node, which has no network.
-func NewLoopback(name string) *BaseTransport {
-	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
+func NewLoopback(nodeName string) *BaseTransport {
+	address, own := raft.NewInmemTransport(raft.ServerAddress(nodeName))
 	_, sender := raft.NewInmemTransport("")
 	sender.Connect(address, own)
 
@@ -27,9 +27,9 @@ func NewLoopback(name string) *BaseTransport {
 
 // NewNetwork returns a transport that reaches the other nodes over the given links. It receives messages only from the nodes that
 // the callback accepts.
-func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*BaseTransport, error) {
+func NewNetwork(links peerrpc.Links, acceptsPeer func(peerName string) bool) (*BaseTransport, error) {
 	if guard, ok := links.(peerrpc.RaftConnFilter); ok {
-		guard.GuardRaft(accepts)
+		guard.GuardRaft(acceptsPeer)
 	}
 
 	network, err := links.Transport()
@@ -43,9 +43,9 @@ func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*BaseTrans
 	return &BaseTransport{Transport: network, sendToSelf: sendToSelf}, nil
 }
 
-// StartElection makes this node start an election at once. name is this node's name. A sole voter calls it at startup, to avoid
-// waiting for a heartbeat timeout. If the request is lost, that timeout starts the election.
-func (b *BaseTransport) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
+// StartElection makes this node start an election at once. A sole voter calls it at startup, to avoid waiting for
+// a heartbeat timeout. If the request is lost, that timeout starts the election.
+func (b *BaseTransport) StartElection(ownName string) { b.sendToSelf(raft.ServerID(ownName)) }
 
 // Close closes the transport, which ends all snapshot transfers.
 func (b *BaseTransport) Close() error { return closeTransport(b.Transport) }

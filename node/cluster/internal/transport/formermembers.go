@@ -99,7 +99,7 @@ func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 //
 // If the request is inconclusive, retryAt may name an earlier index: a request with that PrevLogEntry could settle the question.
 // In all other cases, retryAt is 0.
-func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
+func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesRequest) (hasEntry bool, retryAt uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {
 		isRecoveryEntry := func(l *raft.Log) bool { return l.Index == f.Recovery.Index && l.Term == f.Recovery.Term }

@@ -60,8 +60,8 @@ func (r *ReplicationTracker) stream(id raft.ServerID, term uint64) *stream {
 
 // CanSend reports whether Raft could send an entry to the follower without delay. If it could not, a leadership transfer to
 // that follower would block, and a second transfer would hang.
-func (r *ReplicationTracker) CanSend(name string, term uint64) bool {
-	s := r.stream(raft.ServerID(name), term)
+func (r *ReplicationTracker) CanSend(followerName string, term uint64) bool {
+	s := r.stream(raft.ServerID(followerName), term)
 	inFlightSince := s.inFlightSince.Load()
 	if s.backingOff.Load() {
 		return false

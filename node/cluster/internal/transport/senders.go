@@ -17,15 +17,15 @@ import (
 //
 // The method blocks until this node takes part in Raft, because only then has this node learned which voters joined while it was
 // down.
-func (f *Filter) AcceptsSender(name string) bool {
+func (f *Filter) AcceptsSender(nodeName string) bool {
 	if !f.waitForParticipation() {
 		return false
 	}
-	if f.Trusts(name) {
+	if f.Trusts(nodeName) {
 		return true
 	}
 
-	f.logRefusal(name)
+	f.logRefusal(nodeName)
 	return false
 }
 
