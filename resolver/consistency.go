@@ -225,11 +225,11 @@ func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, sig
 
 // EvidenceKey returns the key in Evidence under which the proof of a log's misbehaviour is stored. Evidence of a wrong clock has
 // a separate key, because a wrong clock does not make the log untrusted.
-func EvidenceKey(origin string, claim audit.Claim) Key {
+func EvidenceKey(logOrigin string, claim audit.Claim) Key {
 	if claim == audit.Clock {
-		return keyOf(origin + "\nclock")
+		return keyOf(logOrigin + "\nclock")
 	}
-	return keyOf(origin)
+	return keyOf(logOrigin)
 }
 
 // saveEvidence stores the evidence in err, if it has any and no valid evidence is stored yet. It returns err.

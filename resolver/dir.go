@@ -38,7 +38,7 @@ func (d Dir) Get(s Shelf, k Key) ([]byte, error) {
 }
 
 // Update implements Cache.
-func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
+func (d Dir) Update(s Shelf, k Key, change func(oldValue []byte) []byte) error {
 	path := d.Path(s, k)
 	dir := filepath.Dir(path)
 	if err := durable.MakeDir(dir, 0o700); err != nil {

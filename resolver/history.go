@@ -15,8 +15,8 @@ import (
 //
 // History fetches only the entries that the resolver does not have in memory. It ignores every field of q except Miss. The error
 // is an *Error, or the error that Miss returned.
-func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Subject, error) {
-	country, _ := proof.SplitOrigin(of.Proof.Origin)
+func (r *Resolver) History(ctx context.Context, result *Result, q Query) (*proof.Subject, error) {
+	country, _ := proof.SplitOrigin(result.Proof.Origin)
 	reg, err := r.trust.Registry(ctx, country)
 	if err != nil {
 		return nil, classify(err)
@@ -24,9 +24,9 @@ func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Sub
 
 	// A passport's head determines its whole history, so a cached history with the same head is current. That is not true for an
 	// organisation, whose history also includes status statements.
-	cached := r.fetcher.historyCache.get(merkle.RecordKey(string(of.ID)), country, reg.Signers)
-	if cached.Subject != nil && of.Kind == registry.Passport && cached.History().Lineage().Head == of.Head &&
-		!r.mayBeErased(of, cached.History().Window()) {
+	cached := r.fetcher.historyCache.get(merkle.RecordKey(string(result.ID)), country, reg.Signers)
+	if cached.Subject != nil && result.Kind == registry.Passport && cached.History().Lineage().Head == result.Head &&
+		!r.mayBeErased(result, cached.History().Window()) {
 		return cached.Subject, nil
 	}
 
@@ -35,7 +35,7 @@ func (r *Resolver) History(ctx context.Context, of *Result, q Query) (*proof.Sub
 			return nil, err
 		}
 	}
-	return r.answers.history(ctx, country, of.ID, reg)
+	return r.answers.history(ctx, country, result.ID, reg)
 }
 
 // mayBeErased reports whether a passport could have been erased since a result was proved. A passport can be erased only after it

@@ -47,8 +47,8 @@ func (b bucket) find(k Key) (value []byte, before, after bucket) {
 }
 
 // NewMemory returns a Memory that holds at most the given number of answers. When it is full, it evicts one at random.
-func NewMemory(answers int) *Memory {
-	return &Memory{seed: maphash.MakeSeed(), room: max(answers, 0), shelves: map[Shelf]map[uint32]bucket{}}
+func NewMemory(maxAnswers int) *Memory {
+	return &Memory{seed: maphash.MakeSeed(), room: max(maxAnswers, 0), shelves: map[Shelf]map[uint32]bucket{}}
 }
 
 func (m *Memory) index(k Key) uint32 { return uint32(maphash.Bytes(m.seed, k[:]) % buckets) }
@@ -62,7 +62,7 @@ func (m *Memory) Get(s Shelf, k Key) ([]byte, error) {
 }
 
 // Update implements Cache.
-func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
+func (m *Memory) Update(s Shelf, k Key, change func(oldValue []byte) []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 

@@ -56,15 +56,15 @@ func (s *Stamp) addDependency(good period, country registry.Country, reg Registr
 	}
 }
 
-// Current reports whether the result that produced s is still current, so that Find would return it again. It reads nothing from
-// the Cache.
-func (r *Resolver) Current(s *Stamp) bool {
-	if s.invalid || !r.store.unchanged(s) {
+// Current reports whether the result that produced resultStamp is still current, so that Find would return it again. It reads
+// nothing from the Cache.
+func (r *Resolver) Current(resultStamp *Stamp) bool {
+	if resultStamp.invalid || !r.store.unchanged(resultStamp) {
 		return false
 	}
 
 	now := r.options.Now()
-	for _, a := range s.countries {
+	for _, a := range resultStamp.countries {
 		reg, err := r.trust.Registry(r.fetcher.runner.Context(), a.country)
 		if err != nil || !a.good.has(now) {
 			return false
@@ -74,7 +74,7 @@ func (r *Resolver) Current(s *Stamp) bool {
 			return false
 		}
 	}
-	return len(s.countries) > 0 // false for the zero Stamp
+	return len(resultStamp.countries) > 0 // false for the zero Stamp
 }
 
 // unchanged reports whether all the values in a stamp are as they were read. It detects only this process's writes.

@@ -70,9 +70,9 @@ func remaining(t Trust, left registry.Country) []registry.Country {
 	return nil
 }
 
-// Pinned returns a Trust that is based on one trust file (C2SP tlog-policy; package proof has an example). The nodes are the base
+// Pinned returns a Trust that is based on one trust file (C2SP tlog-policy; package proof has an example). nodeURLs are the base
 // URLs to query. If none are given, Pinned uses the URLs in the file's "log" lines. The error's kind is Invalid.
-func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
+func Pinned(trustFile []byte, nodeURLs ...string) (Trust, error) {
 	signers, err := proof.ParseTrust(trustFile)
 	if err != nil {
 		return nil, errorf(Invalid, "%v", err)
@@ -81,7 +81,7 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	p := pinned{}
 	for _, log := range signers.Logs() {
 		r := Registry{Nodes: p[log.Country].Nodes, Signers: signers}
-		urls := nodes
+		urls := nodeURLs
 		if len(urls) == 0 {
 			urls = strings.FieldsFunc(strings.Join(log.URLs, ","), func(c rune) bool { return c == ',' })
 		}
@@ -116,10 +116,10 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 	return r, nil
 }
 
-// Demanding returns a Trust that overrides t's signers with those of a trust file, for the countries that the file lists. A
-// company can use it to require different witnesses from those in the root zone. Everything else comes from t.
-func Demanding(t Trust, signers *proof.Trust) Trust {
-	return demanding{t, signers, signers.Logs(), new(sync.Map)}
+// Demanding returns a Trust that overrides base's signers with those of a trust file, for the countries that the file lists. A
+// company can use it to require different witnesses from those in the root zone. Everything else comes from base.
+func Demanding(base Trust, requiredSigners *proof.Trust) Trust {
+	return demanding{base, requiredSigners, requiredSigners.Logs(), new(sync.Map)}
 }
 
 type demanding struct {

@@ -152,10 +152,10 @@ func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 // Inspect checks a country's registry without looking up a record. It verifies the current checkpoint, compares it with the
 // witnesses' latest checkpoints, and returns its proof and the root zone version that the registry follows. It returns the same
 // errors as Resolve.
-func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Proof, z registry.ZoneVersion, _ error) {
+func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (Proof, registry.ZoneVersion, error) {
 	reg, err := r.trust.Registry(ctx, country)
 	if err != nil {
-		return p, z, classify(err)
+		return Proof{}, registry.ZoneVersion{}, classify(err)
 	}
 
 	found, failure := r.fetcher.ask(ctx, country, reg, func(ctx context.Context, l *lookup) error {

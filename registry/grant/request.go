@@ -59,20 +59,20 @@ type requestClaims struct {
 
 // Sign signs the Ask, and returns a request that is valid for the given duration from now. The signer must use one of the
 // company's signing keys. Sign returns the same errors as ParseRequest.
-func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, error) {
+func (a Ask) Sign(company Signer, now time.Time, validFor time.Duration) (*Request, error) {
 	details, err := a.details()
 	if err != nil {
 		return nil, err
 	}
 
-	m, err := by.sign(TypRequest, struct {
+	m, err := company.sign(TypRequest, struct {
 		Iss registry.ID `json:"iss"`
 		Aud string      `json:"aud"`
 		Iat int64       `json:"iat"`
 		Exp int64       `json:"exp"`
 		requestClaims
-	}{by.ID, WalletAudience, now.Unix(), now.Add(valid).Unix(),
-		requestClaims{by.ID, "none", a.RedirectURI, a.State, a.Nonce, details}})
+	}{company.ID, WalletAudience, now.Unix(), now.Add(validFor).Unix(),
+		requestClaims{company.ID, "none", a.RedirectURI, a.State, a.Nonce, details}})
 	if err != nil {
 		return nil, err
 	}
@@ -224,9 +224,9 @@ func (r *Request) Text() string { return r.jwt.text }
 
 // Link returns a link that opens the request in the wallet at this URL. The request is in the fragment,
 // so no server sees it.
-func (r *Request) Link(wallet string) string {
-	wallet, _, _ = strings.Cut(wallet, "#")
-	return wallet + "#request=" + r.Text()
+func (r *Request) Link(walletURL string) string {
+	walletURL, _, _ = strings.Cut(walletURL, "#")
+	return walletURL + "#request=" + r.Text()
 }
 
 // Check validates a request before a wallet shows it. The company argument is the verified record of r.Company. If Check fails,
@@ -272,17 +272,18 @@ func onDomain(address, domain string) bool {
 	return u.Scheme == "https" && strings.HasSuffix("."+strings.ToLower(u.Hostname()), "."+domain)
 }
 
-// Approve returns the content of a grant that approves the request, for strands at one provider. epoch is the
-// company's epoch. If life is 0 or exceeds the requested lifetime, the requested lifetime is used.
+// Approve returns the content of a grant that approves the request, for strands at one provider.
+// If lifetime is 0 or exceeds the requested lifetime, the requested lifetime is used.
 //
 // If the request has links, set Links in the result: see Attestation.Show. If it has shapes, the holder may choose
 // a later Since.
-func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, life registry.Days, now time.Time) Content {
-	if life <= 0 || life > r.Life {
-		life = r.Life
+func (r *Request) Approve(provider registry.ID, strandPaths []string, companyEpoch uint64, lifetime registry.Days,
+	now time.Time) Content {
+	if lifetime <= 0 || lifetime > r.Life {
+		lifetime = r.Life
 	}
-	return Content{Aud: provider, Grantee: Grantee{r.Company, epoch}, Nonce: r.Nonce, Iat: now.Unix(),
-		Exp: now.Unix() + seconds(life), Paths: paths, Permission: r.Permission}
+	return Content{Aud: provider, Grantee: Grantee{r.Company, companyEpoch}, Nonce: r.Nonce, Iat: now.Unix(),
+		Exp: now.Unix() + seconds(lifetime), Paths: strandPaths, Permission: r.Permission}
 }
 
 // Approved returns the redirect URL for an approved request, which gives the company the grant's provider and ID. For a request
@@ -305,20 +306,20 @@ func (r *Request) redirectURL(answer string) string {
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }
 
-// AnsweredBy checks that the grant g matches the terms that the given company requested in this Ask. It does not verify the
+// AnsweredBy checks that the grant matches the terms that the given company requested in this Ask. It does not verify the
 // grant's identity links. The error's kind is Invalid.
-func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
-	a.Since = max(a.Since, g.Since) // the holder may choose a later month
+func (a Ask) AnsweredBy(grant *Content, company registry.ID) error {
+	a.Since = max(a.Since, grant.Since) // the holder may choose a later month
 	switch {
-	case g.Grantee.ID != company:
-		return invalid("the grant is for %s, but the request came from another company, %s", g.Grantee.ID, company)
-	case g.Nonce != a.Nonce:
+	case grant.Grantee.ID != company:
+		return invalid("the grant is for %s, but the request came from another company, %s", grant.Grantee.ID, company)
+	case grant.Nonce != a.Nonce:
 		return invalid("the grant has the nonce of another request, so it does not answer this one")
-	case !g.Permission.Equal(a.Permission):
+	case !grant.Permission.Equal(a.Permission):
 		return invalid("the grant differs from the request in its actions, classes, purpose, terms or shapes, " +
 			"or starts in an earlier month")
-	case g.Exp-g.Iat > seconds(a.Life):
+	case grant.Exp-grant.Iat > seconds(a.Life):
 		return invalid("the grant lasts longer than the %d days that the request asks for", a.Life)
 	}
-	return g.Answers(a.Links)
+	return grant.Answers(a.Links)
 }

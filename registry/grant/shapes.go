@@ -17,8 +17,8 @@ var (
 	filePattern  = regexp.MustCompile(`^([^/]+)/(?:current|(` + monthForm + `)\.([a-z0-9-]+))\.ndjson$`)
 )
 
-// ValidMonth reports whether s is a month such as "2026-03". Months compare as strings.
-func ValidMonth(s string) bool { return monthPattern.MatchString(s) }
+// ValidMonth reports whether yearMonth is a month such as "2026-03". Months compare as strings.
+func ValidMonth(yearMonth string) bool { return monthPattern.MatchString(yearMonth) }
 
 // SplitFileName splits a name of the form SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson. The second form has no month or
 // source. SHAPE can be any valid label, and need not be a known shape.
@@ -33,11 +33,11 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 // Shows reports whether p covers the named file in a strand. Without Shapes, p covers all files. With Shapes, p covers two kinds
 // of file for each listed shape: current.ndjson, and the monthly files from Since onwards. The name must then match one of the
 // forms of SplitFileName exactly.
-func (p Permission) Shows(name string) bool {
+func (p Permission) Shows(fileName string) bool {
 	if len(p.Shapes) == 0 {
 		return true
 	}
-	shape, month, _, ok := SplitFileName(name)
+	shape, month, _, ok := SplitFileName(fileName)
 	return ok && slices.Contains(p.Shapes, shape) && (month == "" || month >= p.Since)
 }
 

@@ -70,7 +70,7 @@ func (a Ask) SignInAlone() bool {
 // SignedIn returns the redirect URL that signs the holder in at the company. The signer must use one of the passport's grant
 // keys. g is the grant that covers the request, or nil if only a sign-in was requested. SignedIn returns the same errors as
 // ParseSignIn.
-func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
+func (r *Request) SignedIn(holder Signer, g *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
 	answer := ""
 	if g != nil {
@@ -78,7 +78,7 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 		c.Grant = g.Name
 		answer = "&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name)
 	}
-	s, err := c.Sign(by)
+	s, err := c.Sign(holder)
 	if err != nil {
 		return "", err
 	}
@@ -86,10 +86,10 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 }
 
 // Sign signs the content and returns the sign-in. It sets V and Iss. It returns the same errors as ParseSignIn.
-func (c SignInContent) Sign(by Signer) (*SignIn, error) {
+func (c SignInContent) Sign(holder Signer) (*SignIn, error) {
 	c.V = 1
-	c.Iss = by.ID
-	m, err := by.sign(TypSignIn, c)
+	c.Iss = holder.ID
+	m, err := holder.sign(TypSignIn, c)
 	if err != nil {
 		return nil, err
 	}
@@ -176,32 +176,32 @@ func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 // CoveredBy checks that a grant gives at least what is requested, with the same promises (apps/FORMAT.md, "Sign-in"). It
 // ignores the grant's first month, lifetime and optional claims, because the holder chooses those. It does not check
 // the company or the grant's status, and does not verify links. The error's kind is Invalid.
-func (a Ask) CoveredBy(g *Content) error {
+func (a Ask) CoveredBy(grant *Content) error {
 	promised := a.Permission
-	promised.Actions = g.Actions
-	promised.Class = g.Class
-	promised.Shapes = g.Shapes
-	promised.Since = g.Since
+	promised.Actions = grant.Actions
+	promised.Class = grant.Class
+	promised.Shapes = grant.Shapes
+	promised.Since = grant.Since
 
-	lacks := func(action Action) bool { return !g.Allows(action) }
+	lacks := func(action Action) bool { return !grant.Allows(action) }
 	switch {
-	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):
+	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, grant.Class):
 		return invalid("the grant lacks an action or a class of data that the request asks for")
-	case !subset(a.Shapes, g.Shapes) || len(a.Shapes) == 0 && len(g.Shapes) > 0:
+	case !subset(a.Shapes, grant.Shapes) || len(a.Shapes) == 0 && len(grant.Shapes) > 0:
 		return invalid("the grant's shapes (record types) differ from those requested")
-	case !promised.Equal(g.Permission):
+	case !promised.Equal(grant.Permission):
 		return invalid("the grant has a different purpose, frequency, retention, onward sharing, " +
 			"consideration (payment or discount) or terms than the request")
 	}
 
-	_, err := a.LinksIn(g)
+	_, err := a.LinksIn(grant)
 	return err
 }
 
 // LinksIn returns the grant's attestation for each requested link. It does not verify them. The error's kind is
 // Invalid.
-func (a Ask) LinksIn(g *Content) (links []*Attestation, _ error) {
-	shown := g.Shown()
+func (a Ask) LinksIn(grant *Content) (links []*Attestation, _ error) {
+	shown := grant.Shown()
 	for _, l := range a.Links {
 		i := slices.IndexFunc(shown, func(s *Attestation) bool { return s.Kind == l.Kind })
 		if i < 0 {

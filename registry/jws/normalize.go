@@ -16,24 +16,24 @@ import (
 // their hashes cover the exact signature.
 //
 // Input that has no high-S ES256 signature, including a malformed JWS, is returned unchanged. The input is never modified.
-func Normalize(text []byte) []byte {
-	compact, _, _ := bytes.Cut(text, []byte("~"))
+func Normalize(compactJWS []byte) []byte {
+	compact, _, _ := bytes.Cut(compactJWS, []byte("~"))
 	start := bytes.LastIndexByte(compact, '.') + 1
 	if len(compact)-start != strictBase64.EncodedLen(SignatureLen) {
-		return text
+		return compactJWS
 	}
 
 	sig, err := appendBase64(nil, compact[start:])
 	if err != nil || bytes.Compare(sig[32:], halfOrder) <= 0 || !namesES256(compact) {
-		return text
+		return compactJWS
 	}
 
 	r := new(big.Int).SetBytes(sig[:32])
 	s := new(big.Int).SetBytes(sig[32:])
 	if s.Cmp(elliptic.P256().Params().N) >= 0 { // s is out of range, so neither form is valid
-		return text
+		return compactJWS
 	}
-	return slices.Concat(text[:start], []byte(EncodeBase64(lowS(r, s))), text[len(compact):])
+	return slices.Concat(compactJWS[:start], []byte(EncodeBase64(lowS(r, s))), compactJWS[len(compact):])
 }
 
 // namesES256 reports whether the header of a compact JWS has the algorithm ES256. It ignores the other members.

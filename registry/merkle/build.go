@@ -3,8 +3,8 @@ package merkle
 // BuildMap builds the map for the given log size in one scan of all rows. It calls save, if not nil, for every bucket, in
 // ascending order of bucket names. It needs little more memory than the Map itself. The error's kind is Damaged for a row that is
 // empty or has an incomplete version.
-func BuildMap(size int64, rows Rows, save SaveBucketFunc) (Map, error) {
-	b := builder{source: source{rows: rows, size: size}, save: save}
+func BuildMap(logSize int64, rows Rows, save SaveBucketFunc) (Map, error) {
+	b := builder{source: source{rows: rows, size: logSize}, save: save}
 	if err := b.startScan(); err != nil {
 		return Map{}, err
 	}
@@ -12,14 +12,14 @@ func BuildMap(size int64, rows Rows, save SaveBucketFunc) (Map, error) {
 	if err != nil {
 		return Map{}, err
 	}
-	return Map{size, top}, nil
+	return Map{logSize, top}, nil
 }
 
 // LoadMap rebuilds the map for the given log size from the saved bucket hashes, so that a starting node reads only about one
-// short row per ten subjects. Successive calls of next must return the buckets sorted by name, and then a nil name. The caller
-// must compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a valid map.
-func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, error) {
-	l := loader{next: next}
+// short row per ten subjects. Successive calls of nextBucket must return the buckets sorted by name, and then a nil name. The
+// caller must compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a valid map.
+func LoadMap(logSize int64, nextBucket func() (name []byte, h Hash, err error)) (Map, error) {
+	l := loader{next: nextBucket}
 	if err := l.advance(); err != nil {
 		return Map{}, err
 	}
@@ -30,7 +30,7 @@ func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, err
 	if err != nil {
 		return Map{}, err
 	}
-	return Map{size, top}, nil
+	return Map{logSize, top}, nil
 }
 
 // loader iterates over the saved buckets, with one bucket of lookahead.

@@ -72,20 +72,20 @@ const leafVersion = 1
 // valid. Leaves can be compared with ==.
 type Leaf struct{ b [LeafSize]byte }
 
-// NewLeaf returns the leaf for a log entry other than a seal. The time is registry time in milliseconds since 1970. The
+// NewLeaf returns the leaf for a log entry other than a seal. unixMillis is the registry time. The
 // commitment is SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
-func NewLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (Leaf, error) {
+func NewLeaf(t Type, subject Key, seq uint64, unixMillis int64, commitment [32]byte) (Leaf, error) {
 	if t == TypeSeal {
 		return Leaf{}, errorf(Invalid,
 			"internal error: the log entry has type %d, which is reserved for seals and cannot record a change",
 			t)
 	}
-	return newLeaf(t, subject, seq, time, commitment)
+	return newLeaf(t, subject, seq, unixMillis, commitment)
 }
 
-// NewSeal returns a seal leaf. root is the map root after all leaves before the seal. The error's kind is Invalid.
-func NewSeal(root Hash, timeline uint64, time int64) (Leaf, error) {
-	return newLeaf(TypeSeal, Key(root), timeline, time, [32]byte{})
+// NewSeal returns a seal leaf. mapRoot is the map's root after all leaves before the seal. The error's kind is Invalid.
+func NewSeal(mapRoot Hash, timeline uint64, unixMillis int64) (Leaf, error) {
+	return newLeaf(TypeSeal, Key(mapRoot), timeline, unixMillis, [32]byte{})
 }
 
 func newLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (l Leaf, err error) {

@@ -131,32 +131,32 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 
 // ProveConsistency returns the consistency proof from an earlier size to the log's current size, which CheckConsistency verifies.
 // The error's kind is Invalid for a size below 1 or above the log's, and Damaged if the tiles do not match the root.
-func (l Log) ProveConsistency(size int64, tiles Tiles) ([]Hash, error) {
-	if size < 1 || size > l.size {
+func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
+	if oldSize < 1 || oldSize > l.size {
 		return nil, errorf(Invalid, "cannot prove that the log grew from size %d to %d: the old size must be 1 to %d",
-			size, l.size, l.size)
+			oldSize, l.size, l.size)
 	}
 
-	old, err := OpenLog(size, tiles)
+	old, err := OpenLog(oldSize, tiles)
 	if err != nil {
 		return nil, err
 	}
-	proof, err := tlog.ProveTree(l.size, size, reader{tiles})
+	proof, err := tlog.ProveTree(l.size, oldSize, reader{tiles})
 	if err != nil {
-		return nil, fmt.Errorf("cannot prove that the log grew from size %d: %w", size, err)
+		return nil, fmt.Errorf("cannot prove that the log grew from size %d: %w", oldSize, err)
 	}
 
-	if tlog.CheckTree(proof, l.size, l.Root(), size, old.Root()) != nil {
+	if tlog.CheckTree(proof, l.size, l.Root(), oldSize, old.Root()) != nil {
 		return nil, errorf(Damaged, "the stored log is damaged: its hashes do not match its root hash at size %d, "+
-			"so its consistency with size %d cannot be proved", l.size, size)
+			"so its consistency with size %d cannot be proved", l.size, oldSize)
 	}
 	return proof, nil
 }
 
 // CheckLeaf verifies an inclusion proof: that the log with this size and root has leaf at index. The error's kind is Unproven.
-func CheckLeaf(proof []Hash, size int64, root Hash, index int64, leaf Leaf) error {
-	if size > maxSize || tlog.CheckRecord(proof, size, root, index, leaf.Hash()) != nil {
-		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, size)
+func CheckLeaf(proof []Hash, logSize int64, root Hash, index int64, leaf Leaf) error {
+	if logSize > maxSize || tlog.CheckRecord(proof, logSize, root, index, leaf.Hash()) != nil {
+		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, logSize)
 	}
 	return nil
 }

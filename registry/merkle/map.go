@@ -80,7 +80,7 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 // size at startup, to roll the newest map back to the published one.
 //
 // The error's kind is Invalid if the changes are not sorted, and Damaged if the rows do not match m.
-func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucketFunc) (Map, error) {
+func (m Map) Update(newLogSize int64, changes []Change, rows Rows, save SaveBucketFunc) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
 			return Map{}, errorf(Invalid, "internal error: change %d to the Merkle map is out of order: "+
@@ -92,7 +92,7 @@ func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucketFunc
 	if err != nil {
 		return Map{}, err
 	}
-	return Map{size, top}, nil
+	return Map{newLogSize, top}, nil
 }
 
 // builder builds subtrees from the subjects in their buckets.

@@ -9,11 +9,11 @@ type Row []byte
 
 const versionSize = 8 + openingSize
 
-// At returns the subject's opening in the map of the first size leaves. It is the zero Opening if the subject had no leaf yet.
+// At returns the subject's opening in the map of the first logSize leaves. It is the zero Opening if the subject had no leaf yet.
 // The row must still have that version: see WithOpening.
-func (r Row) At(size int64) Opening {
+func (r Row) At(logSize int64) Opening {
 	for ; len(r) >= versionSize; r = r[versionSize:] {
-		if r.size() <= size {
+		if r.size() <= logSize {
 			return openingOf(r[8:])
 		}
 	}
@@ -23,19 +23,19 @@ func (r Row) At(size int64) Opening {
 // size returns the log size of the row's newest version.
 func (r Row) size() int64 { return int64(binary.BigEndian.Uint64(r)) }
 
-// WithOpening returns a new row in which o is the opening from this log size on. The "kept" arguments are the log sizes of the
+// WithOpening returns a new row in which o is the opening from this log size on. keptLogSizes identifies the
 // older maps that must stay provable. WithOpening drops the versions that none of these maps needs.
-func (r Row) WithOpening(size int64, o Opening, kept ...int64) Row {
-	row := make(Row, 0, (1+len(kept))*versionSize)
-	row = o.append(binary.BigEndian.AppendUint64(row, uint64(size)))
+func (r Row) WithOpening(logSize int64, o Opening, keptLogSizes ...int64) Row {
+	row := make(Row, 0, (1+len(keptLogSizes))*versionSize)
+	row = o.append(binary.BigEndian.AppendUint64(row, uint64(logSize)))
 	for ; len(r) >= versionSize; r = r[versionSize:] {
-		for _, k := range kept {
-			if r.size() <= k && k < size {
+		for _, k := range keptLogSizes {
+			if r.size() <= k && k < logSize {
 				row = append(row, r[:versionSize]...)
 				break
 			}
 		}
-		size = r.size()
+		logSize = r.size()
 	}
 	return row
 }

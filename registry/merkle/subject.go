@@ -17,9 +17,9 @@ func StrandKey(passport, disclosure string) Key {
 	return sha256.Sum256([]byte("dcann-strand-v1\n" + passport + "\n" + disclosure))
 }
 
-// CredentialKey returns the key of a credential with these claims. iss must not contain a newline.
-func CredentialKey(iss, sub string) Key {
-	return sha256.Sum256([]byte("dcann-credential-v1\n" + iss + "\n" + sub))
+// CredentialKey returns the key of a credential with these claims. issuer must not contain a newline.
+func CredentialKey(issuer, subject string) Key {
+	return sha256.Sum256([]byte("dcann-credential-v1\n" + issuer + "\n" + subject))
 }
 
 // PolicyKey returns the key of a country's policy.

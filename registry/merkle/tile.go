@@ -48,8 +48,8 @@ func (t Tile) Path() string {
 }
 
 // ExistsAtSize reports whether a log of this size contains all of the tile's hashes.
-func (t Tile) ExistsAtSize(size int64) bool {
-	return t.Index <= size/tileWidth && t.Index*tileWidth+int64(t.Width) <= size>>(tileHeight*max(t.Level, 0))
+func (t Tile) ExistsAtSize(logSize int64) bool {
+	return t.Index <= logSize/tileWidth && t.Index*tileWidth+int64(t.Width) <= logSize>>(tileHeight*max(t.Level, 0))
 }
 
 // AppendEntry appends a leaf to an entry bundle: its length in 2 bytes, and the leaf.

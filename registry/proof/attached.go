@@ -19,18 +19,19 @@ type attached struct {
 	Bundle    []jsontext.Value `json:"bundle"`    // the bundle's pages
 }
 
-// Attach encodes a statement and its supporting bundle as a JSON request body for a registry. pages holds one page per line.
-func Attach(statement string, pages []byte) []byte {
+// Attach encodes a statement and its supporting bundle as a JSON request body for a registry.
+// bundlePages holds one page per line.
+func Attach(statement string, bundlePages []byte) []byte {
 	return fmt.Appendf(nil, `{"statement":%q,"bundle":[%s]}`, statement,
-		bytes.ReplaceAll(bytes.TrimSpace(pages), []byte("\n"), []byte(",")))
+		bytes.ReplaceAll(bytes.TrimSpace(bundlePages), []byte("\n"), []byte(",")))
 }
 
 // Detach parses the output of Attach, without verifying it. The error's kind is TooLarge or Invalid.
-func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
-	if len(raw) > MaxAttached {
+func Detach(requestBody []byte) (statement []byte, b *Bundle, err error) {
+	if len(requestBody) > MaxAttached {
 		return nil, nil, registry.Errorf(registry.TooLarge,
 			"the statement and its proof bundle have %d bytes: expected at most %d",
-			len(raw), MaxAttached)
+			len(requestBody), MaxAttached)
 	}
 
 	var a attached
@@ -43,7 +44,7 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 		}
 		return nil
 	})
-	if err := json.Unmarshal(raw, &a, json.RejectUnknownMembers(true), json.WithUnmarshalers(each)); err != nil {
+	if err := json.Unmarshal(requestBody, &a, json.RejectUnknownMembers(true), json.WithUnmarshalers(each)); err != nil {
 		return nil, nil, bad(`expected {"statement":"<JWS>","bundle":[<page>,…]}, with at most %d pages`, MaxPages)
 	}
 

@@ -164,20 +164,20 @@ func (b *Bundle) JSON() []byte {
 
 // Join merges two consecutive pages of a record's history into one bundle. The second page must begin where the first ends, and
 // may have a later seal. Only the record's entries are kept from the first page. The error's kind is Unverifiable.
-func Join(first, second *Bundle) (*Bundle, error) {
-	a := first.Record
-	b := second.Record
+func Join(firstPage, secondPage *Bundle) (*Bundle, error) {
+	a := firstPage.Record
+	b := secondPage.Record
 	if a == nil || b == nil || a.ID != b.ID {
 		return nil, wrong("the pages are not about the same record")
 	}
 	if b.From == 0 { // the record was erased between the pages, or resent from the start
-		return second, nil
+		return secondPage, nil
 	}
 	if end := a.From + a.leaves(); b.From != end {
 		return nil, wrong("%s: the page begins after %d entries: expected %d", b.ID, b.From, end)
 	}
 
-	joined := *second
+	joined := *secondPage
 	record := *b
 	record.From = a.From
 	record.Entries = append(a.Entries[:len(a.Entries):len(a.Entries)], b.Entries...)
@@ -193,9 +193,9 @@ const (
 )
 
 // ParsePages parses the concatenated pages of one bundle and joins them. The error's kind is Unverifiable.
-func ParsePages(raw []byte) (joined *Bundle, err error) {
+func ParsePages(pagesJSON []byte) (joined *Bundle, err error) {
 	for n := 0; n < MaxPages; n++ {
-		d := jsontext.NewDecoder(bytes.NewBuffer(raw[:min(len(raw), MaxBundle)]))
+		d := jsontext.NewDecoder(bytes.NewBuffer(pagesJSON[:min(len(pagesJSON), MaxBundle)]))
 		text, err := d.ReadValue()
 		if err != nil {
 			return nil, wrong("page %d of the bundle: expected JSON of at most %d bytes: %v", n+1, MaxBundle, err)
@@ -210,8 +210,8 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 		}
 
 		joined = page
-		raw = bytes.TrimSpace(raw[d.InputOffset():])
-		if len(raw) == 0 {
+		pagesJSON = bytes.TrimSpace(pagesJSON[d.InputOffset():])
+		if len(pagesJSON) == 0 {
 			return joined, nil
 		}
 		if _, more := joined.Next(); !more {
@@ -222,7 +222,7 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 }
 
 // Next returns the "from" parameter for requesting the next page. ok is false if this is the last page.
-func (b *Bundle) Next() (from uint64, ok bool) {
+func (b *Bundle) Next() (nextPageFrom uint64, ok bool) {
 	if b.Record == nil || !b.Record.More {
 		return 0, false
 	}
@@ -244,21 +244,21 @@ func (e *Entry) leaves() uint64 {
 	return 1
 }
 
-// SkipTo drops the entries for the record's first "from" leaves, which the client has already verified. It does nothing if "from"
+// SkipTo drops the entries for the record's first verifiedLeaves leaves. It does nothing if that position
 // falls between two leaves of one entry. The dropped entries need no check, because Verify compares the client's own history with
 // the map.
-func (h *History) SkipTo(from uint64) {
+func (h *History) SkipTo(verifiedLeaves uint64) {
 	at := h.From
 	rest := h.Entries
-	for at < from && len(rest) > 0 {
+	for at < verifiedLeaves && len(rest) > 0 {
 		at += rest[0].leaves()
 		rest = rest[1:]
 	}
-	if at != from || len(rest) == len(h.Entries) {
+	if at != verifiedLeaves || len(rest) == len(h.Entries) {
 		return
 	}
 
-	h.From = from
+	h.From = verifiedLeaves
 	h.Entries = rest
 	if len(rest) == 0 { // a history without new entries must have neither From nor Closings
 		h.From = 0

@@ -23,12 +23,12 @@ func (b *Bundle) Part() []byte {
 	return text
 }
 
-// WithPart reassembles a record's bundle from raw, the output of Part. b must be the policy's bundle. The result includes the
-// policy only if the record has entries to validate, as when the record is requested on its own. The error's kind is
+// WithPart reassembles a record's bundle from recordPartJSON, the output of Part. b must be the policy's bundle. The result
+// includes the policy only if the record has entries to validate, as when the record is requested on its own. The error's kind is
 // Unverifiable.
-func (b *Bundle) WithPart(raw []byte) (*Bundle, error) {
+func (b *Bundle) WithPart(recordPartJSON []byte) (*Bundle, error) {
 	var p part
-	if len(raw) > MaxBundle || jws.DecodeJSON(raw, &p) != nil || p.Record == nil {
+	if len(recordPartJSON) > MaxBundle || jws.DecodeJSON(recordPartJSON, &p) != nil || p.Record == nil {
 		return nil, wrong("expected the part of a record's bundle, in at most %d bytes", MaxBundle)
 	}
 	whole := &Bundle{V: b.V, Log: b.Log, Seal: b.Seal, Record: p.Record, Providers: p.Providers, Strands: p.Strands}

@@ -37,8 +37,8 @@ func (c Checkpoint) Text() string {
 
 // ParseCheckpoint parses the origin, size and root of a signed checkpoint, without verifying any signature. The error's kind is
 // Unverifiable.
-func ParseCheckpoint(signed string) (Checkpoint, error) {
-	text := signed[:strings.LastIndex(signed, "\n\n")+1]
+func ParseCheckpoint(signedNote string) (Checkpoint, error) {
+	text := signedNote[:strings.LastIndex(signedNote, "\n\n")+1]
 	name, _, _ := strings.Cut(text, "\n")
 	var c log.Checkpoint
 	if _, err := c.Unmarshal([]byte(text)); err != nil || string(c.Marshal()) != text {
@@ -48,13 +48,13 @@ func ParseCheckpoint(signed string) (Checkpoint, error) {
 	if len(c.Hash) != len(merkle.Hash{}) || c.Size == 0 || c.Size > math.MaxInt64 {
 		return Checkpoint{}, wrong("checkpoint of %.80s: size %d and a root of %d bytes: no log with a seal has them", name, c.Size, len(c.Hash))
 	}
-	return Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: signed}, nil
+	return Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: signedNote}, nil
 }
 
-// SealProof returns the value for Bundle.Log. hashes is the inclusion proof of the seal as the last leaf of c.
-func (c Checkpoint) SealProof(hashes []merkle.Hash) string {
+// SealProof returns the value for Bundle.Log. inclusionProof proves that the seal is the last leaf of c.
+func (c Checkpoint) SealProof(inclusionProof []merkle.Hash) string {
 	p := tlogproof.TLogProof{Index: uint64(c.Size - 1), Checkpoint: []byte(c.Note)}
-	for _, h := range hashes {
+	for _, h := range inclusionProof {
 		p.Hashes = append(p.Hashes, h)
 	}
 	return string(p.Marshal())
@@ -97,21 +97,21 @@ type Prefix struct {
 	ConsistencyProof []merkle.Hash `json:"growth"` // from the prefix to the whole log (RFC 6962)
 }
 
-// Prefix returns the root and consistency proof for the first size leaves of the log, where 1 <= size <= c.Size. tiles serves c's
-// log, and need not be trusted. Errors from tiles are passed through; all others are of kind Unverifiable.
-func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
-	p := Prefix{Size: size, Root: c.Root}
-	if size == c.Size {
+// Prefix returns the root and consistency proof for the first prefixSize leaves of the log, where 1 <= prefixSize <= c.Size.
+// tiles serves c's log, and need not be trusted. Errors from tiles are passed through; all others are of kind Unverifiable.
+func (c Checkpoint) Prefix(prefixSize int64, tiles merkle.Tiles) (Prefix, error) {
+	p := Prefix{Size: prefixSize, Root: c.Root}
+	if prefixSize == c.Size {
 		return p, nil
 	}
 
 	var part merkle.Log
 	whole, err := merkle.OpenLog(c.Size, tiles)
 	if err == nil {
-		p.ConsistencyProof, err = whole.ProveConsistency(size, tiles)
+		p.ConsistencyProof, err = whole.ProveConsistency(prefixSize, tiles)
 	}
 	if err == nil {
-		part, err = merkle.OpenLog(size, tiles)
+		part, err = merkle.OpenLog(prefixSize, tiles)
 	}
 	p.Root = part.Root()
 

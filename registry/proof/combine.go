@@ -48,8 +48,8 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 
 // IsFirstQuorum is like IsQuorum, but if t is the result of a.WithWitnessesOf(b), it tests only the quorum of a. It is the same
 // as IsQuorum if that quorum requires no cosignature, or if t did not come from WithWitnessesOf.
-func (t *Trust) IsFirstQuorum(names map[string]bool) bool {
-	return t.has(cmp.Or(t.firstQuorum, t.quorum), names)
+func (t *Trust) IsFirstQuorum(witnessNames map[string]bool) bool {
+	return t.has(cmp.Or(t.firstQuorum, t.quorum), witnessNames)
 }
 
 // addWitness adds w unless t already has its key. It returns the witness's name in t.

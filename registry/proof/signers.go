@@ -72,7 +72,7 @@ func sumOfKeys(text string) [sha256.Size]byte {
 }
 
 // Names reports whether the trust file lists a log with this origin.
-func (t *Trust) Names(origin string) bool { return t.logs[origin] != nil }
+func (t *Trust) Names(logOrigin string) bool { return t.logs[logOrigin] != nil }
 
 // Open verifies that a log in the trust file signed a checkpoint. It ignores other signatures, and omits them from the result's
 // Note. Unlike Verify, it accepts everything that C2SP tlog-checkpoint allows, including size 0 and extension lines. The result's
@@ -80,12 +80,12 @@ func (t *Trust) Names(origin string) bool { return t.logs[origin] != nil }
 //
 // The error's kind is NotFound for an unknown origin, Forbidden for a missing or bad signature, and Invalid for a malformed
 // checkpoint.
-func (t *Trust) Open(signed string) (Checkpoint, error) {
-	name, _, _ := strings.Cut(signed, "\n")
+func (t *Trust) Open(signedCheckpoint string) (Checkpoint, error) {
+	name, _, _ := strings.Cut(signedCheckpoint, "\n")
 	var c log.Checkpoint
-	_, err := c.Unmarshal([]byte(signed))
-	inRange := len(signed) <= MaxCheckpoint && len(c.Hash) == len(merkle.Hash{}) && c.Size <= math.MaxInt64
-	if err != nil || !inRange || !strings.HasPrefix(signed, string(c.Marshal())) {
+	_, err := c.Unmarshal([]byte(signedCheckpoint))
+	inRange := len(signedCheckpoint) <= MaxCheckpoint && len(c.Hash) == len(merkle.Hash{}) && c.Size <= math.MaxInt64
+	if err != nil || !inRange || !strings.HasPrefix(signedCheckpoint, string(c.Marshal())) {
 		return Checkpoint{}, bad("expected a checkpoint: origin, size and root on a line each, an empty line, and signatures")
 	}
 
@@ -93,7 +93,7 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 		return Checkpoint{}, registry.Errorf(registry.NotFound,
 			"the checkpoint is from the log %.80q, which the trust file does not name", name)
 	}
-	n, err := note.Open([]byte(signed), note.VerifierList(t.logs[name].logs...))
+	n, err := note.Open([]byte(signedCheckpoint), note.VerifierList(t.logs[name].logs...))
 	if err != nil {
 		return Checkpoint{}, registry.Errorf(registry.Forbidden, "checkpoint of %s: it has no valid signature of a trusted key: %v",
 			name, err)
@@ -125,19 +125,19 @@ func (t *Trust) Witnesses(origin string) []Witness {
 }
 
 // IsQuorum reports whether the named witnesses satisfy the quorum.
-func (t *Trust) IsQuorum(names map[string]bool) bool { return t.has(t.quorum, names) }
+func (t *Trust) IsQuorum(witnessNames map[string]bool) bool { return t.has(t.quorum, witnessNames) }
 
 // Cosignature finds w's valid cosignature on a checkpoint, and returns its signature line and timestamp.
-func (w Witness) Cosignature(signed string) (line string, at time.Time, ok bool) {
-	n, err := note.Open([]byte(signed), note.VerifierList(w.verifier))
+func (w Witness) Cosignature(signedCheckpoint string) (line string, signedAt time.Time, ok bool) {
+	n, err := note.Open([]byte(signedCheckpoint), note.VerifierList(w.verifier))
 	if err == nil {
 		_, err = strictBase64.DecodeString(n.Sigs[0].Base64)
 	}
 	if err == nil {
-		at, err = formats.CoSigV1Timestamp(n.Sigs[0])
+		signedAt, err = formats.CoSigV1Timestamp(n.Sigs[0])
 	}
 	if err != nil {
 		return "", time.Time{}, false
 	}
-	return signatureLine(n.Sigs[0]), at, true
+	return signatureLine(n.Sigs[0]), signedAt, true
 }

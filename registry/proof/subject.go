@@ -41,27 +41,27 @@ type Status struct {
 	After  uint64          // seq of the preceding operation
 }
 
-// Remembered rebuilds a Subject for a client that stored only the verified opening o. The argument "origin" names the log that
-// proved o, and is empty if that log has ended. The argument "held" is the client's last complete Subject for the same key and
-// log, or nil. That Subject can be older than o.
-func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *Subject {
-	if held != nil && (held.Opening == o || held.Opening.Count > o.Count) {
-		return held
+// Remembered rebuilds a Subject for a client that stored only the verified opening. logOrigin names the log that proved the
+// opening, and is empty if that log has ended. lastComplete is the client's last complete Subject for the same key and log, or
+// nil. That Subject can be older than the opening.
+func Remembered(k merkle.Key, verified merkle.Opening, logOrigin string, lastComplete *Subject) *Subject {
+	if lastComplete != nil && (lastComplete.Opening == verified || lastComplete.Opening.Count > verified.Count) {
+		return lastComplete
 	}
-	return &Subject{Key: k, Opening: o, origin: origin, older: held.full()}
+	return &Subject{Key: k, Opening: verified, origin: logOrigin, older: lastComplete.full()}
 }
 
 // From returns the number of leaves that the client has already replayed. The client sends it as the "from" parameter of its next
 // request. s can be nil.
-func (s *Subject) From() (n uint64) {
+func (s *Subject) From() (replayedLeaves uint64) {
 	s = s.full()
 	if s == nil {
 		return 0
 	}
 	for _, o := range s.left {
-		n += o.Count
+		replayedLeaves += o.Count
 	}
-	return n + s.Opening.Count
+	return replayedLeaves + s.Opening.Count
 }
 
 // BeforeLast is like From, but excludes the last entry. If the client sends the result as "from", the bundle has at least one
@@ -142,10 +142,10 @@ func (s *Subject) OrgStatus() registry.OrgStatus {
 // or if only its opening was verified.
 func (s *Subject) History() *registry.Replay { return s.history }
 
-// Extends reports whether s provably begins with the entries that o commits to. If s has no history, the result is true only if o
-// is empty or equals s.Opening.
-func (s *Subject) Extends(o merkle.Opening) bool {
-	return o.Count == 0 || o == s.Opening || slices.Contains(s.chains, o.Chain)
+// Extends reports whether s provably begins with the entries that earlier commits to. If s has no history, the result is true
+// only if earlier is empty or equals s.Opening.
+func (s *Subject) Extends(earlier merkle.Opening) bool {
+	return earlier.Count == 0 || earlier == s.Opening || slices.Contains(s.chains, earlier.Chain)
 }
 
 // LastStatusAt returns how many leaves an organisation had just after its latest status was logged. It returns 0 if s has no

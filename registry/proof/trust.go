@@ -56,12 +56,12 @@ const none = "none"
 
 // ParseTrust parses a trust file, which is a C2SP tlog-policy as specified in registry/FORMAT.md. The error's kind is Invalid,
 // and its message identifies the offending line, if any.
-func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
+func ParseTrust(trustFile []byte) (*Trust, error) { return parseTrust(trustFile, false) }
 
 // ParseLogs is like ParseTrust, but reads a witness's trust file, which may list logs that do not belong to a registry. It
 // accepts any origin, any file size and all key types of C2SP tlog-checkpoint. The quorum line is optional, but without it Verify
 // rejects every bundle.
-func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
+func ParseLogs(witnessTrustFile []byte) (*Trust, error) { return parseTrust(witnessTrustFile, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	if len(text) > MaxTrust && !anyLog {
@@ -105,12 +105,12 @@ func (t *Trust) indexVerifiers() {
 	}
 }
 
-// TrustOnly returns a trust file that requires one log's signature and no witnesses. key is the log's note verifier key. The
+// TrustOnly returns a trust file that requires one log's signature and no witnesses. logVerifierKey is a note verifier key. The
 // error's kind is Invalid.
-func TrustOnly(key string) ([]byte, error) {
-	text := []byte("log " + key + "\nquorum " + none + "\n")
-	if strings.ContainsAny(key, " \t\n") {
-		return nil, bad("the log key %.80q must be one word, without spaces", key)
+func TrustOnly(logVerifierKey string) ([]byte, error) {
+	text := []byte("log " + logVerifierKey + "\nquorum " + none + "\n")
+	if strings.ContainsAny(logVerifierKey, " \t\n") {
+		return nil, bad("the log key %.80q must be one word, without spaces", logVerifierKey)
 	}
 	_, err := ParseTrust(text)
 	return text, err

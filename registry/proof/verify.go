@@ -69,29 +69,29 @@ type Verifier struct {
 	memory registry.Memory // may be nil
 }
 
-// NewVerifier returns a Verifier for the seal s. The seal is not verified until first use.
-func NewVerifier(s Sealed, trust *Trust) *Verifier {
-	return &Verifier{sealed: s, trust: trust, open: sync.OnceValues(func() (*opened, error) { return s.open(trust) })}
+// NewVerifier returns a Verifier for the seal. The seal is not verified until first use.
+func NewVerifier(seal Sealed, trust *Trust) *Verifier {
+	return &Verifier{sealed: seal, trust: trust, open: sync.OnceValues(func() (*opened, error) { return seal.open(trust) })}
 }
 
-// Remembering returns a copy of the Verifier that uses m to avoid rechecking operations and acceptances.
-func (under Verifier) Remembering(m registry.Memory) *Verifier {
-	under.memory = m
-	return &under
+// Remembering returns a copy of the Verifier that uses memory to avoid rechecking operations and acceptances.
+func (vr Verifier) Remembering(memory registry.Memory) *Verifier {
+	vr.memory = memory
+	return &vr
 }
 
 // VerifyAt behaves like the function VerifyAt. It also accepts a bundle with a different seal.
-func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now time.Time) (*Answer, error) {
-	if b.Sealed() != under.sealed {
-		return VerifyAt(home, b, under.trust, known, now)
+func (vr *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now time.Time) (*Answer, error) {
+	if b.Sealed() != vr.sealed {
+		return VerifyAt(home, b, vr.trust, known, now)
 	}
 
-	shared, err := under.open()
+	shared, err := vr.open()
 	if err != nil {
 		return nil, err
 	}
 	c := new(*shared)
-	trust := under.trust
+	trust := vr.trust
 	unsigned := c.checkTime(c.Time, trust, now)
 	if unsigned != nil && !errors.Is(unsigned, ErrNoQuorum) {
 		return nil, unsigned
@@ -99,7 +99,7 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 
 	v := newVerifier(c, b.Seal, trust, known)
 	v.home = home
-	v.memory = under.memory
+	v.memory = vr.memory
 	switch err := v.all(b); {
 	case err != nil && unsigned != nil: // drop ErrNoQuorum, because the bundle is invalid even with a quorum
 		return nil, fmt.Errorf("%v; and %w", unsigned, err)

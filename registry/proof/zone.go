@@ -38,9 +38,9 @@ func (t *Trust) everOf(country registry.Country) *Trust {
 }
 
 // HasKey reports whether the trust file lists this note verifier key for a log.
-func (t *Trust) HasKey(key string) bool {
-	name, _, _ := strings.Cut(key, "+")
-	return t.logs[name] != nil && slices.Contains(t.logs[name].keys, key)
+func (t *Trust) HasKey(logVerifierKey string) bool {
+	name, _, _ := strings.Cut(logVerifierKey, "+")
+	return t.logs[name] != nil && slices.Contains(t.logs[name].keys, logVerifierKey)
 }
 
 // checkAdmitted rejects a current policy that lists keys which are not in the root zone.
@@ -69,8 +69,8 @@ const (
 )
 
 // FormerLogLine returns the trust file line for a former log, which is trusted only to prove that a passport left its country.
-// key is the log's note verifier key.
-func FormerLogLine(key string) string { return formerLogWord + " " + key + "\n" }
+// logVerifierKey is a note verifier key.
+func FormerLogLine(logVerifierKey string) string { return formerLogWord + " " + logVerifierKey + "\n" }
 
 func (p *trustParser) formerLog(words []string) error {
 	if len(words) != 1 {
@@ -109,10 +109,10 @@ func (p *trustParser) completeFormerLogs() error {
 	return nil
 }
 
-// SuccessorLine returns the trust file line that assigns a log to a new operator. key is the new operator's accreditation key.
+// SuccessorLine returns the trust file line that assigns a log to a new operator. accreditationKey is that operator's key.
 // The line lets that key sign one policy, even though the previous policy does not list it.
-func SuccessorLine(origin string, key jws.Multikey) string {
-	return fmt.Sprintf("%s %s %s\n", successorWord, origin, key)
+func SuccessorLine(origin string, accreditationKey jws.Multikey) string {
+	return fmt.Sprintf("%s %s %s\n", successorWord, origin, accreditationKey)
 }
 
 type successor struct {
@@ -132,7 +132,7 @@ func (p *trustParser) successor(words []string) error {
 }
 
 // Succeeds reports whether the operator with this accreditation key took over a country's log at or before timelineNumber.
-func (t *Trust) Succeeds(country registry.Country, key jws.Multikey, timelineNumber uint64) bool {
-	from := t.everOf(country).successors[successor{country, key}]
+func (t *Trust) Succeeds(country registry.Country, accreditationKey jws.Multikey, timelineNumber uint64) bool {
+	from := t.everOf(country).successors[successor{country, accreditationKey}]
 	return from > 0 && from <= timelineNumber
 }

@@ -48,16 +48,16 @@ var compiled = sync.OnceValue(func() map[string]schema {
 	return byName
 })
 
-// Check returns nil if line is a valid record. Otherwise the error names the invalid member and its expected form, and never
-// quotes the record's content.
-func (s Shape) Check(line []byte) error {
-	_, err := s.Month(line)
+// Check returns nil if recordJSON is a valid record. Otherwise the error names the invalid member and its expected form, and
+// never quotes the record's content.
+func (s Shape) Check(recordJSON []byte) error {
+	_, err := s.Month(recordJSON)
 	return err
 }
 
 // Month validates a record as Check does, and returns its month, such as "2026-03". The month is empty unless s.Dated is set.
-func (s Shape) Month(line []byte) (string, error) {
-	record, err := decode(line)
+func (s Shape) Month(recordJSON []byte) (string, error) {
+	record, err := decode(recordJSON)
 	if err != nil {
 		return "", err
 	}

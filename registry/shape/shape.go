@@ -76,8 +76,8 @@ type Name struct {
 
 // ParseName parses a file name relative to its strand. It reports false unless the name is SHAPE/MONTH.SOURCE.ndjson for a dated
 // shape, or SHAPE/current.ndjson for an undated one.
-func ParseName(file string) (Name, bool) {
-	name, month, source, _ := grant.SplitFileName(file)
+func ParseName(fileName string) (Name, bool) {
+	name, month, source, _ := grant.SplitFileName(fileName)
 	if s, ok := Find(name); !ok || s.Dated != (month != "") {
 		return Name{}, false
 	}

@@ -36,20 +36,20 @@ type Signed struct {
 }
 
 // Sign returns lines followed by their signature line. It sets V, Iss and S256. lines must end in a line feed.
-func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
+func (s Signed) Sign(signer grant.Signer, lines []byte) ([]byte, error) {
 	if !bytes.HasSuffix(lines, []byte("\n")) {
 		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
 	}
 
 	s.V = 1
-	s.Iss = by.ID
+	s.Iss = signer.ID
 	s.S256 = registry.DigestOf(sha256.Sum256(lines))
 	payload, err := json.Marshal(s)
 	if err != nil {
 		return nil, err
 	}
 
-	m, err := jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, TypSignature, payload)
+	m, err := jws.Sign(signer.Key, string(signer.ID)+"#"+signer.KeyID, TypSignature, payload)
 	if err != nil {
 		return nil, err
 	}

@@ -71,35 +71,35 @@ func unanswered(r *http.Request, err error) error {
 // CheckAnswer returns nil if the response to r came from the gate itself, whatever its status. For any other response, it closes
 // the body and returns an error. The error's reason is Unreachable, or RateLimited or TooLarge if a proxy enforced such a limit.
 // Session's methods already call CheckAnswer.
-func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
-	own := hasDcannGateHeader(answer.Header)
+func (g *Gate) CheckAnswer(r *http.Request, response *http.Response) error {
+	own := hasDcannGateHeader(response.Header)
 	switch {
 	case own:
-	case answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusNotModified:
+	case response.StatusCode/100 == 2 || response.StatusCode == http.StatusNotModified:
 		// HeaderGate may be missing even if the gate has FeatureMark, because a proxy can strip it from some responses.
-		own = (!g.strict || hasUsualHeaders(answer.Header)) && g.hasForm(r, answer)
+		own = (!g.strict || hasUsualHeaders(response.Header)) && g.hasForm(r, response)
 	default:
-		_, own = problemOf(r, answer)
+		_, own = problemOf(r, response)
 	}
 	if own {
 		return nil
 	}
 
-	answer.Body.Close()
-	return foreign("the vault at "+g.Issuer, answer)
+	response.Body.Close()
+	return foreign("the vault at "+g.Issuer, response)
 }
 
 // Refusal converts a non-2xx response into an error, and closes the body. If the response did not come from a gate, the error has
 // the reason that CheckAnswer would give.
-func Refusal(answer *http.Response) error {
-	defer answer.Body.Close()
-	return refusalIn(answer.Request, answer)
+func Refusal(errorResponse *http.Response) error {
+	defer errorResponse.Body.Close()
+	return refusalIn(errorResponse.Request, errorResponse)
 }
 
-// MayHaveStored reports whether r is a write that may have been stored despite the error response. The body remains readable. A
-// transport that retries such a write sets the Dcann-Cause header of its final response to "outcome-unknown".
-func MayHaveStored(r *http.Request, answer *http.Response) bool {
-	return cause.Of(unanswered(r, refusalIn(r, answer))) == cause.OutcomeUnknown
+// MayHaveStored reports whether the request is a write that may have been stored despite the error response. The body remains
+// readable. A transport that retries such a write sets the Dcann-Cause header of its final response to "outcome-unknown".
+func MayHaveStored(request *http.Request, errorResponse *http.Response) bool {
+	return cause.Of(unanswered(request, refusalIn(request, errorResponse))) == cause.OutcomeUnknown
 }
 
 func refusalIn(r *http.Request, answer *http.Response) error {

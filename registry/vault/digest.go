@@ -21,8 +21,8 @@ const (
 )
 
 // FormatDigest returns the value of HeaderDigest for a SHA-256.
-func FormatDigest(sum []byte) string {
-	return "sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":"
+func FormatDigest(sha256Sum []byte) string {
+	return "sha-256=:" + base64.StdEncoding.EncodeToString(sha256Sum) + ":"
 }
 
 // ParseDigest returns the SHA-256 in HeaderDigest, or nil if there is none. It ignores other algorithms. The error's reason is
@@ -45,11 +45,12 @@ func ParseDigest(h http.Header) (sum []byte, err error) {
 // CheckBody wraps the body of a GET response so that it is checked against HeaderDigest. On a mismatch, the last read fails with
 // Damaged instead of returning the final bytes. Partial responses and those without a digest are not checked. The given name
 // identifies the file in the error.
-func CheckBody(answer *http.Response, name string) {
-	want, err := ParseDigest(answer.Header)
-	whole := answer.StatusCode == http.StatusOK && answer.Header.Get("Content-Encoding") == ""
+func CheckBody(response *http.Response, fileName string) {
+	want, err := ParseDigest(response.Header)
+	whole := response.StatusCode == http.StatusOK && response.Header.Get("Content-Encoding") == ""
 	if whole && (want != nil || err != nil) {
-		answer.Body = &checkedBody{ReadCloser: answer.Body, name: name, want: want, left: answer.ContentLength, hash: sha256.New()}
+		response.Body = &checkedBody{ReadCloser: response.Body, name: fileName, want: want, left: response.ContentLength,
+			hash: sha256.New()}
 	}
 }
 

@@ -79,14 +79,14 @@ func route(path, name string, folder bool) (string, error) {
 	return path + "/" + escape(StoredName(name)) + "/", CheckName(name)
 }
 
-// Get opens a file in the folder at path. The caller must close the response body. If the file is damaged, Get or the last read
-// of the body fails with Damaged.
-func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, error) {
-	to, err := route(path, name, false)
+// Get opens a file in the folder at strandPath. The caller must close the response body. If the file is damaged, Get or the last
+// read of the body fails with Damaged.
+func (s *Session) Get(ctx context.Context, strandPath, fileName string) (*http.Response, error) {
+	to, err := route(strandPath, fileName, false)
 	if err != nil {
 		return nil, err
 	}
-	return s.download(ctx, to, name)
+	return s.download(ctx, to, fileName)
 }
 
 func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*http.Response, error) {
@@ -101,9 +101,9 @@ func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*
 	return s.send(ctx, method, route, header, sized{u.Body, u.Size})
 }
 
-// Put stores a file in the holder's folder at path.
-func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
-	to, err := route(path, name, false)
+// Put stores a file in the holder's folder at strandPath.
+func (s *Session) Put(ctx context.Context, strandPath, fileName string, u Upload) error {
+	to, err := route(strandPath, fileName, false)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	}
 
 	return s.Gate.confirm(answer, func() (bool, error) {
-		stored, err := s.Get(ctx, path, name)
+		stored, err := s.Get(ctx, strandPath, fileName)
 		if err != nil {
 			return false, err
 		}
@@ -129,10 +129,10 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	})
 }
 
-// Append adds a file to the folder at path, under a grant. The receipt has the name that the gate chose. The receipt's signature
-// is not verified.
-func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Receipt, error) {
-	to, err := route(path, "", true)
+// Append adds a file to the folder at strandPath, under a grant. The receipt has the name that the gate chose. The receipt's
+// signature is not verified.
+func (s *Session) Append(ctx context.Context, strandPath string, u Upload) (*grant.Receipt, error) {
+	to, err := route(strandPath, "", true)
 	if err != nil {
 		return nil, err
 	}
@@ -152,9 +152,9 @@ func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Rec
 	return s.receiptOf(r, "", func(e grant.Event) bool { return e == grant.EventAppended })
 }
 
-// Delete deletes a file from the holder's folder at path.
-func (s *Session) Delete(ctx context.Context, path, name string) error {
-	to, err := route(path, name, false)
+// Delete deletes a file from the holder's folder at strandPath.
+func (s *Session) Delete(ctx context.Context, strandPath, fileName string) error {
+	to, err := route(strandPath, fileName, false)
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	return s.change(ctx, http.MethodDelete, to, http.Header{HeaderSpelling: {"any"}}, func() (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		answer, err := s.Get(ctx, path, name)
+		answer, err := s.Get(ctx, strandPath, fileName)
 		if errors.Is(err, NotFound) {
 			return true, nil
 		}
@@ -173,10 +173,10 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	})
 }
 
-// List returns the direct children of a subfolder of the strand folder at path. The folder parameter names the subfolder, or is
+// List returns the direct children of a subfolder of the strand folder at strandPath. subfolder is
 // "" for the strand folder itself. Every returned name passes CheckName.
-func (s *Session) List(ctx context.Context, path, folder string) ([]Item, error) {
-	all, err := s.list(ctx, path, folder, "")
+func (s *Session) List(ctx context.Context, strandPath, subfolder string) ([]Item, error) {
+	all, err := s.list(ctx, strandPath, subfolder, "")
 	return all.Items, err
 }
 
@@ -210,29 +210,30 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 	return all, err
 }
 
-// Files recursively lists all files in the folder at path, with names such as "2026/march.json".
-func (s *Session) Files(ctx context.Context, path string) ([]Item, error) {
-	files, _, err := s.Walk(ctx, path)
+// Files recursively lists all files in the folder at strandPath, with names such as "2026/march.json".
+func (s *Session) Files(ctx context.Context, strandPath string) ([]Item, error) {
+	files, _, err := s.Walk(ctx, strandPath)
 	return files, err
 }
 
 // Walk is like Files, but also counts the entries that the gate omitted. If omitted is not 0, a copy of the files is incomplete.
-func (s *Session) Walk(ctx context.Context, path string) (files []Item, omitted int, _ error) {
-	files, byFolder, err := s.WalkByFolder(ctx, path)
+func (s *Session) Walk(ctx context.Context, strandPath string) (files []Item, omitted int, _ error) {
+	files, byFolder, err := s.WalkByFolder(ctx, strandPath)
 	for _, n := range byFolder {
 		omitted += n
 	}
 	return files, omitted, err
 }
 
-// WalkByFolder is like Walk, but counts the omitted entries per subfolder, such as "2026/". The key "" is the folder at path.
-func (s *Session) WalkByFolder(ctx context.Context, path string) (files []Item, omitted map[string]int, _ error) {
-	return s.walk(ctx, path, "")
+// WalkByFolder is like Walk, but counts the omitted entries per subfolder, such as "2026/". The key "" is the folder at
+// strandPath.
+func (s *Session) WalkByFolder(ctx context.Context, strandPath string) (files []Item, omitted map[string]int, _ error) {
+	return s.walk(ctx, strandPath, "")
 }
 
 // FilesWithPrefix is like Files, but returns only the names that begin with prefix, such as "purchase/" or "purchase/2026-03.".
-func (s *Session) FilesWithPrefix(ctx context.Context, path, prefix string) ([]Item, error) {
-	files, _, err := s.walk(ctx, path, prefix)
+func (s *Session) FilesWithPrefix(ctx context.Context, strandPath, prefix string) ([]Item, error) {
+	files, _, err := s.walk(ctx, strandPath, prefix)
 	return files, err
 }
 
@@ -283,9 +284,9 @@ func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 }
 
 // Undelete restores the Deleted item with this ID. If another file has taken the name, the gate deletes that other file.
-func (s *Session) Undelete(ctx context.Context, id string) error {
-	return s.change(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(id), nil, func() (bool, error) {
+func (s *Session) Undelete(ctx context.Context, deletedFileID string) error {
+	return s.change(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(deletedFileID), nil, func() (bool, error) {
 		deleted, err := s.Deleted(ctx)
-		return !slices.ContainsFunc(deleted, func(d Deleted) bool { return d.ID == id }), err
+		return !slices.ContainsFunc(deleted, func(d Deleted) bool { return d.ID == deletedFileID }), err
 	})
 }

@@ -37,9 +37,9 @@ type Gate struct {
 // Has reports whether the gate lists a feature.
 func (g *Gate) Has(f Feature) bool { return g.features != nil && slices.Contains(*g.features, f) }
 
-// CheckSize fails with TooLarge if size exceeds the file size limit that the gate has announced.
-func (g *Gate) CheckSize(size int64) error {
-	if g.fileBytes > 0 && size > g.fileBytes {
+// CheckSize fails with TooLarge if fileBytes exceeds the file size limit that the gate has announced.
+func (g *Gate) CheckSize(fileBytes int64) error {
+	if g.fileBytes > 0 && fileBytes > g.fileBytes {
 		return grant.Errorf(TooLarge, "the file is too large: this vault's limit is %d bytes", g.fileBytes)
 	}
 	return nil
@@ -96,11 +96,11 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 // DiscoverLast is like Discover, but falls back to the last known endpoints if the provider has deactivated its record. In that
 // case the Gate refuses to upload files, because somebody else may own the address by now. The holder can still fetch, delete and
 // revoke.
-func DiscoverLast(ctx context.Context, provider registry.ID, p grant.Party, transport http.RoundTripper) (*Gate, error) {
-	if p.Record != nil {
-		return Discover(ctx, provider, p.Record, transport)
+func DiscoverLast(ctx context.Context, provider registry.ID, party grant.Party, transport http.RoundTripper) (*Gate, error) {
+	if party.Record != nil {
+		return Discover(ctx, provider, party.Record, transport)
 	}
-	g, err := Discover(ctx, provider, &registry.Record{Endpoints: p.LastEndpoints}, transport)
+	g, err := Discover(ctx, provider, &registry.Record{Endpoints: party.LastEndpoints}, transport)
 	if err == nil {
 		g.closed = true
 	}
@@ -116,8 +116,8 @@ func (g *Gate) Now() time.Time {
 
 // Token requests an access token. The signer must use an auth key for ScopeHolder, and a signing key for other scopes. Token
 // checks that the token's locations are under the issuer URL, but does not verify its grant.
-func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token, error) {
-	return g.token(ctx, by, scope, "")
+func (g *Gate) Token(ctx context.Context, signer grant.Signer, scope Scope) (*Token, error) {
+	return g.token(ctx, signer, scope, "")
 }
 
 // token is like Token, but also sends storedGrant unless it is empty: see Session.StoredGrant.
@@ -162,10 +162,10 @@ func (g *Gate) token(ctx context.Context, by grant.Signer, scope Scope, storedGr
 const tokenCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/=" // RFC 6750
 
 // PathOf returns the strand path in a location URL. ok is false unless the URL is a strand's folder at this gate.
-func (g *Gate) PathOf(location string) (path string, ok bool) {
-	path, below := strings.CutPrefix(location, g.Issuer)
-	path, folder := strings.CutSuffix(path, "/")
-	return path, below && folder && registry.ValidPath(path)
+func (g *Gate) PathOf(folderURL string) (strandPath string, ok bool) {
+	strandPath, below := strings.CutPrefix(folderURL, g.Issuer)
+	strandPath, folder := strings.CutSuffix(strandPath, "/")
+	return strandPath, below && folder && registry.ValidPath(strandPath)
 }
 
 // send makes one request, and succeeds only on a 2xx response from the gate itself. The caller must close the body.

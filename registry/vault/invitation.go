@@ -34,8 +34,8 @@ type InvitedPlace struct {
 	Class []string `json:"class"`
 }
 
-// HasFolders reports whether code belongs to an invitation with folders.
-func HasFolders(code string) bool { return strings.Contains(code, "@") }
+// HasFolders reports whether invitationCode belongs to an invitation with folders.
+func HasFolders(invitationCode string) bool { return strings.Contains(invitationCode, "@") }
 
 // ErrHasFolders is returned if an invitation with folders is passed to Session.Place, which cannot hand over existing folders.
 // Use Session.Redeem.

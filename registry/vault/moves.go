@@ -12,24 +12,24 @@ import (
 )
 
 // Move performs one step of a move on the folder with this ID (apps/FORMAT.md, "Moving a strand"). It is idempotent.
-func (s *Session) Move(ctx context.Context, id string, step PlaceRequest) (Place, error) {
-	return s.putPlace(ctx, id, step)
+func (s *Session) Move(ctx context.Context, strandID string, step PlaceRequest) (Place, error) {
+	return s.putPlace(ctx, strandID, step)
 }
 
 // DeleteMoved is like DeletePlace, for the old folder at the end of a move. A gate with FeatureByName deletes only the named
 // files, and leaves any others in its storage. Other gates delete the whole folder. It is idempotent.
-func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []string, copied Copied) error {
+func (s *Session) DeleteMoved(ctx context.Context, strandID, strandPath string, copiedFiles []string, copied Copied) error {
 	if !s.Gate.Has(FeatureByName) {
-		names = nil
+		copiedFiles = nil
 	}
 
-	for batch := range slices.Chunk(names, MaxCopied) {
-		body, err := json.Marshal(CopiedFiles{Path: path, Names: batch})
+	for batch := range slices.Chunk(copiedFiles, MaxCopied) {
+		body, err := json.Marshal(CopiedFiles{Path: strandPath, Names: batch})
 		if err != nil {
 			return grant.Errorf(Invalid, "%v", err)
 		}
 		err = afterTest(ctx, func() error {
-			return s.call(ctx, http.MethodPost, PathPlaces+url.PathEscape(id), "application/json", body, new(CopiedFiles))
+			return s.call(ctx, http.MethodPost, PathPlaces+url.PathEscape(strandID), "application/json", body, new(CopiedFiles))
 		})
 		// Ignore WrongMethod, which a 0.21.0 gate may return during an upgrade. The DELETE below then either deletes the whole
 		// folder or fails. If it fails, the wallet compares the folder again.
@@ -37,7 +37,7 @@ func (s *Session) DeleteMoved(ctx context.Context, id, path string, names []stri
 			return err
 		}
 	}
-	return s.deletePlace(ctx, id, path, "&copied="+url.QueryEscape(string(copied)))
+	return s.deletePlace(ctx, strandID, strandPath, "&copied="+url.QueryEscape(string(copied)))
 }
 
 // Places returns the holder's folders. Unlike Holder, it does not page through the grants.
@@ -49,6 +49,6 @@ func (s *Session) Places(ctx context.Context) ([]Place, error) {
 
 // GetDeleted opens the deleted file with this ID, even if its folder was deleted too. The caller must close the response body,
 // which is checked as in Get.
-func (s *Session) GetDeleted(ctx context.Context, id string) (*http.Response, error) {
-	return s.download(ctx, PathDeleted+"/"+url.PathEscape(id), "version "+id)
+func (s *Session) GetDeleted(ctx context.Context, deletedFileID string) (*http.Response, error) {
+	return s.download(ctx, PathDeleted+"/"+url.PathEscape(deletedFileID), "version "+deletedFileID)
 }

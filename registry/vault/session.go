@@ -41,8 +41,8 @@ type Session struct {
 }
 
 // As returns a session that authenticates with the given signer: see Gate.Token for the required key. It does no I/O.
-func (g *Gate) As(by grant.Signer, scope Scope) *Session {
-	return &Session{Gate: g, by: by, scope: scope, fetching: make(chan struct{}, 1)}
+func (g *Gate) As(signer grant.Signer, scope Scope) *Session {
+	return &Session{Gate: g, by: signer, scope: scope, fetching: make(chan struct{}, 1)}
 }
 
 // Token returns the cached access token, or fetches a new one if it is about to expire. Do not modify the result.
@@ -137,14 +137,14 @@ func (s *Session) pages(get func(query string) (next string, err error)) error {
 }
 
 // Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. invitation may be empty.
-func (s *Session) Place(ctx context.Context, id, invitation string) (Place, error) {
-	return s.putPlace(ctx, id, PlaceRequest{Invitation: invitation})
+func (s *Session) Place(ctx context.Context, strandID, invitation string) (Place, error) {
+	return s.putPlace(ctx, strandID, PlaceRequest{Invitation: invitation})
 }
 
 // Disclose sends the gate a strand's disclosure for the folder with this ID. When adding a strand, call it after the passport's
 // update has been proved. When editing a strand, call it both before and after the update.
-func (s *Session) Disclose(ctx context.Context, id, disclosure string) (Place, error) {
-	return s.putPlace(ctx, id, PlaceRequest{Disclosure: disclosure})
+func (s *Session) Disclose(ctx context.Context, strandID, disclosure string) (Place, error) {
+	return s.putPlace(ctx, strandID, PlaceRequest{Disclosure: disclosure})
 }
 
 func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Place, _ error) {
@@ -171,8 +171,8 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 
 // DeletePlace revokes a folder's grants, and deletes the folder with its data. It is idempotent: after FilesRemain, a second call
 // succeeds.
-func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
-	return s.deletePlace(ctx, id, path, "")
+func (s *Session) DeletePlace(ctx context.Context, strandID, strandPath string) error {
+	return s.deletePlace(ctx, strandID, strandPath, "")
 }
 
 func (s *Session) deletePlace(ctx context.Context, id, path, query string) error {
@@ -216,13 +216,13 @@ func (s *Session) Deposit(ctx context.Context, g *grant.Grant) (*grant.Receipt, 
 
 // Revoke permanently ends a grant, on behalf of its holder or its company. It is idempotent. The receipt's signature is not
 // verified, and its event is "replaced" if the grant had already been replaced.
-func (s *Session) Revoke(ctx context.Context, name grant.Name) (*grant.Receipt, error) {
-	return s.end(ctx, name, "")
+func (s *Session) Revoke(ctx context.Context, grantID grant.Name) (*grant.Receipt, error) {
+	return s.end(ctx, grantID, "")
 }
 
 // Replace is like Revoke, but also refers the company to a successor grant that the holder has deposited.
-func (s *Session) Replace(ctx context.Context, name grant.Name, successor *grant.Grant) (*grant.Receipt, error) {
-	return s.end(ctx, name, "?"+url.Values{"provider": {string(successor.Aud)}, "successor": {string(successor.Name)}}.Encode())
+func (s *Session) Replace(ctx context.Context, oldGrantID grant.Name, successor *grant.Grant) (*grant.Receipt, error) {
+	return s.end(ctx, oldGrantID, "?"+url.Values{"provider": {string(successor.Aud)}, "successor": {string(successor.Name)}}.Encode())
 }
 
 func (s *Session) end(ctx context.Context, name grant.Name, query string) (*grant.Receipt, error) {
@@ -244,9 +244,9 @@ func (s *Session) receiptOf(answer Receipted, name grant.Name, expected func(gra
 
 // Receipts iterates over a holder's or a company's receipts after a cursor, oldest first. An empty cursor starts at the
 // beginning. The receipts are not verified: see grant.ParseReceipt and grant.Chains. An error ends the sequence.
-func (s *Session) Receipts(ctx context.Context, after string) iter.Seq2[ReceiptLine, error] {
+func (s *Session) Receipts(ctx context.Context, afterCursor string) iter.Seq2[ReceiptLine, error] {
 	return func(yield func(ReceiptLine, error) bool) {
-		for cursor := after; ; {
+		for cursor := afterCursor; ; {
 			lines, err := s.receipts(ctx, cursor)
 			if err != nil {
 				yield(ReceiptLine{}, err)

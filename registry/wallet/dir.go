@@ -33,14 +33,14 @@ import (
 type Dir string
 
 // DefaultDir returns the user's wallet directory: dcann/wallet under XDG_DATA_HOME, or else under ~/.local/share (LOCALAPPDATA on
-// Windows). env looks up an environment variable. The result is empty if the user has no home directory.
-func DefaultDir(env func(name string) string) Dir {
-	data := env("XDG_DATA_HOME")
+// Windows). getenv looks up an environment variable. The result is empty if the user has no home directory.
+func DefaultDir(getenv func(name string) string) Dir {
+	data := getenv("XDG_DATA_HOME")
 	if !filepath.IsAbs(data) && runtime.GOOS == "windows" {
-		data = env("LOCALAPPDATA")
+		data = getenv("LOCALAPPDATA")
 	}
 	if !filepath.IsAbs(data) { // the XDG specification ignores relative paths
-		home := env("HOME")
+		home := getenv("HOME")
 		if !filepath.IsAbs(home) {
 			return ""
 		}

@@ -9,31 +9,31 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// AddKey adds key to r's listed keys for the given use. If id is empty, the key gets the next free <use>-<n>. If r already lists
-// the key, AddKey adds the use to it. The error's kind is Invalid if the key is listed under another id.
+// AddKey adds key to r's listed keys for the given use. If keyID is empty, the key gets the next free <use>-<n>. If r already
+// lists the key, AddKey adds the use to it. The error's kind is Invalid if the key is listed under another id.
 //
 // AddKey sees only r, so it may reuse the id of a removed key. For a record with a history, pass the id from [KeyID].
-func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) error {
+func AddKey(r *registry.Record, use registry.Use, keyID string, key jws.Multikey) error {
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	switch {
 	case at < 0:
-		if id == "" {
-			id = KeyID(nil, r, use, key)
+		if keyID == "" {
+			keyID = KeyID(nil, r, use, key)
 		}
-		r.Keys = append(r.Keys, registry.Key{ID: id, Key: key, Use: []registry.Use{use}})
-	case id != "" && r.Keys[at].ID != id:
-		return registry.Errorf(registry.Invalid, "key %s is listed as %q already: use that id, not %q", key, r.Keys[at].ID, id)
+		r.Keys = append(r.Keys, registry.Key{ID: keyID, Key: key, Use: []registry.Use{use}})
+	case keyID != "" && r.Keys[at].ID != keyID:
+		return registry.Errorf(registry.Invalid, "key %s is listed as %q already: use that id, not %q", key, r.Keys[at].ID, keyID)
 	case !r.Keys[at].Has(use):
 		r.Keys[at].Use = append(slices.Clone(r.Keys[at].Use), use)
 	}
 	return nil
 }
 
-// KeyID returns the id to use for key in r. The past parameter lists the operations before r. If r already lists the key, the
+// KeyID returns the id to use for key in r. earlierOps lists the operations before r. If r already lists the key, the
 // result is its existing id. Otherwise it is the first free <use>-<n> that no other key has ever had. Ids must not be reused,
 // because JWT libraries cache keys by id, and would reject the new key and accept the old one.
-func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
-	taken := TakenKeyIDs(past, key)
+func KeyID(earlierOps []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
+	taken := TakenKeyIDs(earlierOps, key)
 	for _, listed := range r.Keys {
 		if listed.Key == key {
 			return listed.ID
@@ -49,17 +49,16 @@ func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key j
 	}
 }
 
-// TakenKeyIDs returns the ids that the past operations, including undone ones, have assigned to keys. It ignores the key given as
-// "except".
-func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool {
+// TakenKeyIDs returns the ids that the past operations, including undone ones, have assigned to keys. It ignores exceptKey.
+func TakenKeyIDs(pastOps []registry.Accepted, exceptKey jws.Multikey) map[string]bool {
 	taken := map[string]bool{}
-	for _, accepted := range past {
+	for _, accepted := range pastOps {
 		record := accepted.Operation.Record
 		if record == nil {
 			continue
 		}
 		for _, listed := range record.Keys {
-			if listed.Key != except {
+			if listed.Key != exceptKey {
 				taken[listed.ID] = true
 			}
 		}
@@ -69,8 +68,8 @@ func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool 
 
 // RemoveKey removes the key with this id from r, which invalidates the grants that it signed. The error's kind is Invalid if r
 // lists no such key.
-func RemoveKey(r *registry.Record, id string) error {
-	at, err := find(r, id)
+func RemoveKey(r *registry.Record, keyID string) error {
+	at, err := find(r, keyID)
 	if err == nil {
 		r.Keys = slices.Delete(r.Keys, at, at+1)
 	}
@@ -80,10 +79,10 @@ func RemoveKey(r *registry.Record, id string) error {
 // RetireKey marks the key with this id as retired at a time in Unix seconds. Its earlier signatures stay
 // valid. If the key is retired already, its time does not change. The error's kind is Invalid if r lists no
 // such key.
-func RetireKey(r *registry.Record, id string, at int64) error {
-	i, err := find(r, id)
+func RetireKey(r *registry.Record, keyID string, unixSeconds int64) error {
+	i, err := find(r, keyID)
 	if err == nil && r.Keys[i].Retired == nil {
-		r.Keys[i].Retired = &at
+		r.Keys[i].Retired = &unixSeconds
 	}
 	return err
 }

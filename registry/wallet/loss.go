@@ -141,11 +141,11 @@ func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss compares a record's current proof (the argument "now") with the record's newest proof in proofs/lost. It
+// CheckAcceptedLoss compares a record's current proof with the record's newest proof in proofs/lost. It
 // fails with kind Conflict if clients that saw the lost proof will reject the record until the owner signs again. An unreadable
 // proof is ignored.
-func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
-	if now.Record(id).History() == nil {
+func (d Dir) CheckAcceptedLoss(id registry.ID, currentProof *proof.Answer) error {
+	if currentProof.Record(id).History() == nil {
 		return nil
 	}
 
@@ -154,12 +154,12 @@ func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 		return nil
 	}
 	lostIn, _ := proof.SplitOrigin(before.Origin)
-	country, _ := proof.SplitOrigin(now.Origin)
+	country, _ := proof.SplitOrigin(currentProof.Origin)
 	if lostIn != country {
 		return nil
 	}
 
-	needs := repair.MarkOf(before.Record(id), before.Checkpoint).Check(now.Record(id))
+	needs := repair.MarkOf(before.Record(id), before.Checkpoint).Check(currentProof.Record(id))
 	if needs.Owner == "" {
 		return nil
 	}
@@ -203,9 +203,9 @@ func (d Dir) lostFile(file string, timelineNumber uint64) string {
 	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", timelineNumber, filepath.Base(file)))
 }
 
-// LostOperations returns the record's operations that are in the wallet's saved proofs but not in the "present" list. The keys in
+// LostOperations returns the record's operations that are in the wallet's saved proofs but not in stillInRegistry. The keys in
 // these operations may have signed grants. LostOperations skips unreadable proofs, and does not set Undone. d must not be empty.
-func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost []registry.Accepted) {
+func (d Dir) LostOperations(id registry.ID, stillInRegistry []registry.Accepted) (lost []registry.Accepted) {
 	current, _ := d.ProofFiles(id)
 	files := []string{current}
 	aside, _ := hostfs.ReadDir(d.lostProofs()) // the directory usually does not exist
@@ -216,7 +216,7 @@ func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost [
 	}
 
 	seen := map[string]bool{}
-	for _, o := range present {
+	for _, o := range stillInRegistry {
 		seen[o.Operation.Message().Compact()] = true
 	}
 	for _, file := range files {

@@ -25,21 +25,22 @@ type Closing struct {
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing that includes the private strands in the "granted" list. Strands that the passport no longer
+// FetchClosing fetches a Closing that includes the given private strands. Strands that the passport no longer
 // lists are not revealed to the source. The fetch function must call client.Client.Bundle for the passport, and its error is
 // returned unchanged.
-func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
+func FetchClosing(privateStrands []registry.Disclosure,
+	fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})
 	if err != nil || len(c.Bundle.Record.Entries) == 0 {
 		return c, err
 	}
 	entries := c.Bundle.Record.Entries
 	transfer, _ := registry.ReplayOperation([]byte(entries[len(entries)-1].JWS + "~"))
-	granted = slices.DeleteFunc(slices.Clone(granted), func(d registry.Disclosure) bool {
+	privateStrands = slices.DeleteFunc(slices.Clone(privateStrands), func(d registry.Disclosure) bool {
 		return transfer == nil || transfer.Record == nil || !slices.Contains(transfer.Record.Strands, d.Digest)
 	})
-	if len(granted) > 0 {
-		c.Bundle, c.Pages, err = fetch(proof.Query{Disclosures: granted})
+	if len(privateStrands) > 0 {
+		c.Bundle, c.Pages, err = fetch(proof.Query{Disclosures: privateStrands})
 	}
 	return c, err
 }

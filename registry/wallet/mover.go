@@ -51,34 +51,34 @@ type mover struct {
 // Move also repeats a finished move that either registry has lost in a restore.
 //
 // Private strands move even if only another device has saved them, because the source reveals them to the holder of move.Key.
-func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
+func (w *Wallet) Move(ctx context.Context, move Move) (_ client.Result, err error) {
 	m := mover{Wallet: w, Move: move}
 	from, err := m.Source.Registry(ctx)
 	if err != nil {
-		return none, err
+		return client.Result{}, err
 	}
 	if m.privateStrands, err = w.Dir.Strands(m.ID); err != nil {
-		return none, err
+		return client.Result{}, err
 	}
 
 	if err := m.leave(ctx, from.Country); err != nil {
-		return none, err
+		return client.Result{}, err
 	}
 	arrival, err := m.arrive(ctx, from.Country)
 	if err != nil {
-		return none, err
+		return client.Result{}, err
 	}
 
 	there, err := m.Destination.SubjectBundle(ctx, merkle.RecordKey(string(m.ID)), true)
 	if err != nil {
-		return none, err
+		return client.Result{}, err
 	}
 	if err := m.keepArrival(ctx); err != nil {
 		w.say("WARNING: the passport has arrived in its new country, but no proof of that was saved: %v", err)
 	}
 	result, err := m.Source.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
 	if err != nil {
-		return none, fmt.Errorf("the passport has arrived in its new country, but country %s does not know that yet: %w",
+		return client.Result{}, fmt.Errorf("the passport has arrived in its new country, but country %s does not know that yet: %w",
 			from.Country, err)
 	}
 	return result, nil

@@ -47,10 +47,10 @@ const maxOutbox = 1 << 20
 const outboxPoll = 20 * time.Millisecond
 
 // OpenOutbox opens and locks the outbox at path, creating it if necessary. If another process holds the lock, OpenOutbox calls
-// waits() once, and blocks until the lock is free or ctx is done. The caller must call Close.
-func OpenOutbox(ctx context.Context, path string, waits func()) (*Outbox, error) {
+// onLockWait() once, and blocks until the lock is free or ctx is done. The caller must call Close.
+func OpenOutbox(ctx context.Context, path string, onLockWait func()) (*Outbox, error) {
 	b := &Outbox{path: path}
-	if err := b.open(ctx, waits); err != nil {
+	if err := b.open(ctx, onLockWait); err != nil {
 		return nil, err
 	}
 	text, err := io.ReadAll(io.LimitReader(b.file, maxOutbox))

@@ -20,7 +20,7 @@ import (
 func (d Dir) TrustFile() string { return filepath.Join(string(d), "trust.txt") }
 
 // ProofFiles returns the paths of a record's saved proof, and of the trust file that verified it. d must not be empty.
-func (d Dir) ProofFiles(id registry.ID) (bundle, trust string) {
+func (d Dir) ProofFiles(id registry.ID) (bundlePath, trustPath string) {
 	base := filepath.Join(string(d), "proofs", string(id.Create()))
 	return base + ".json", base + ".trust.txt"
 }
@@ -124,21 +124,21 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 }
 
 // KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the previously saved state,
-// which the caller passes in the "before" parameter. Call Kept.Review first: if the new proof contradicts the old proof, the old
+// which the caller passes as previous. Call Kept.Review first: if the new proof contradicts the old proof, the old
 // proof must be kept as evidence.
-func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
+func (d Dir) KeepProof(id registry.ID, previous Kept, bundlePages, trustText []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {
 		return err
 	}
-	if err := durable.Replace(trustFile, trust, 0o600); err != nil {
+	if err := durable.Replace(trustFile, trustText, 0o600); err != nil {
 		return err
 	}
-	if err := durable.Replace(bundleFile, pages, 0o600); err != nil {
+	if err := durable.Replace(bundleFile, bundlePages, 0o600); err != nil {
 		return err
 	}
 
-	for op := range before.Since {
+	for op := range previous.Since {
 		if err := os.RemoveAll(filepath.Join(d.since(id), string(op))); err != nil {
 			return err
 		}
@@ -198,11 +198,11 @@ type News struct {
 // Review compares the saved state with a new bundle and its verified record, and returns the changes made elsewhere. Without a
 // saved proof, it returns none. The error's kind is Unverifiable if the registry has lost or rewritten anything that it proved or
 // acknowledged.
-func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err error) {
+func (k Kept) Review(newProof *proof.Bundle, record *proof.Subject) (news News, err error) {
 	if k.Proof == nil {
 		return news, nil
 	}
-	if err := Compare(k.Proof, today); err != nil {
+	if err := Compare(k.Proof, newProof); err != nil {
 		return news, err
 	}
 
@@ -242,17 +242,17 @@ func (k Kept) unknownIn(history *registry.Replay) (unknown []registry.Accepted) 
 
 // Compare checks that a record's new proof extends its saved proof. Both must be verified and include the whole history. The
 // error's kind is Unverifiable if the registry has lost or rewritten an entry.
-func Compare(kept, today *proof.Bundle) error {
-	id := today.Record.ID
-	before, err := openingOf(kept)
+func Compare(savedProof, newProof *proof.Bundle) error {
+	id := newProof.Record.ID
+	before, err := openingOf(savedProof)
 	if err != nil {
 		return err
 	}
-	now, err := openingOf(today)
+	now, err := openingOf(newProof)
 	switch {
 	case err != nil:
 		return err
-	case now.Count < before.Count && kept.Country() == today.Country(): // counts from different countries are not comparable
+	case now.Count < before.Count && savedProof.Country() == newProof.Country(): // counts from different countries are not comparable
 		return registry.Errorf(registry.Unverifiable, "the record %s has %d entries in the log, and %d were proved before: "+
 			"either the registry has lost data, or it hides a change", id, now.Count, before.Count)
 	case now == before:
@@ -264,8 +264,8 @@ func Compare(kept, today *proof.Bundle) error {
 		return nil
 	}
 
-	for i, e := range kept.Record.Entries {
-		if i >= len(today.Record.Entries) || !reflect.DeepEqual(e, today.Record.Entries[i]) {
+	for i, e := range savedProof.Record.Entries {
+		if i >= len(newProof.Record.Entries) || !reflect.DeepEqual(e, newProof.Record.Entries[i]) {
 			return registry.Errorf(registry.Unverifiable, "entry %d of %s is not the one that was proved before: the registry has rewritten it", i, id)
 		}
 	}

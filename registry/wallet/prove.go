@@ -35,28 +35,28 @@ type Proved struct {
 	trust Trusted
 }
 
-// Accept saves t in place of the previous proof, and so acknowledges t.News. After a Loss, the previous proof is preserved in the
-// directory proofs/lost.
-func (w *Wallet) Accept(t Proved) error {
-	w.sayNews(t)
-	return w.keep(t)
+// Accept saves proved in place of the previous proof, and so acknowledges proved.News. After a Loss, the previous proof is
+// preserved in the directory proofs/lost.
+func (w *Wallet) Accept(proved Proved) error {
+	w.sayNews(proved)
+	return w.keep(proved)
 }
 
 // KeepKnown saves a proof only if it has no News. If there is News, KeepKnown fails with kind Conflict (Gone for an erasure), and
 // keeps the old proof so that every check reports the News again. While a Loss is unrepaired, it fails with kind Unverifiable.
-func (w *Wallet) KeepKnown(t Proved) error {
-	if err := t.Loss.unfinished(); err != nil {
-		w.sayNews(t)
+func (w *Wallet) KeepKnown(proved Proved) error {
+	if err := proved.Loss.unfinished(); err != nil {
+		w.sayNews(proved)
 		return err
 	}
 
-	switch w.sayNews(t); {
-	case t.News.Erasure:
+	switch w.sayNews(proved); {
+	case proved.News.Erasure:
 		return errtag.ErasedElsewhere.Wrap(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
-	case len(t.News.Operations) > 0:
-		return t.changedElsewhere()
+	case len(proved.News.Operations) > 0:
+		return proved.changedElsewhere()
 	}
-	return w.keep(t)
+	return w.keep(proved)
 }
 
 // changedElsewhere returns the error for operations that this wallet has not sent. Such operations are routine for an

@@ -11,9 +11,9 @@ import (
 // Recover returns a draft that undoes the given operation and all later ones. The draft's Record is a copy of the record before
 // that operation. If a key was stolen, replace it in that Record: see [RestoredSigners]. The error's kind is Forbidden if the
 // given operation is not in effect.
-func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
+func Recover(history *registry.Replay, firstToUndo registry.OpID) (*Draft, error) {
 	for _, s := range history.Lineage().Stack {
-		if s.Op != undo {
+		if s.Op != firstToUndo {
 			continue
 		}
 
@@ -22,12 +22,12 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 			return nil, err
 		}
 		d := follow(history, registry.Recover)
-		d.Undo = undo
+		d.Undo = firstToUndo
 		d.Record = base.Clone()
 		return d, nil
 	}
 	return nil, registry.Errorf(registry.Forbidden, "cannot undo %s: it is not an operation of this record, was undone already, "+
-		"or can no longer be undone", undo)
+		"or can no longer be undone", firstToUndo)
 }
 
 // RestoredSigners returns the rotation keys in d's record that signed an operation which d undoes. If such a key was stolen and
@@ -44,7 +44,7 @@ func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey
 }
 
 // Undoable returns the operations that key can still undo, oldest first. Undoing an operation also undoes all later ones.
-func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []registry.EffectiveOperation, err error) {
+func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (operations []registry.EffectiveOperation, err error) {
 	for _, s := range history.Lineage().Stack {
 		d, err := Recover(history, s.Op)
 		if err != nil {
@@ -57,8 +57,8 @@ func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []r
 
 		// Let the registry's own rules decide whether this key can undo the operation, instead of repeating the rules here.
 		if history.Check(op, registry.MillisOf(now)) == nil {
-			able = append(able, s)
+			operations = append(operations, s)
 		}
 	}
-	return able, nil
+	return operations, nil
 }

@@ -69,12 +69,12 @@ func (l *Loss) backup() (last *registry.Record) {
 	return last
 }
 
-// Repair returns the next operation needed to restore the lost changes, and the iat to sign it with. Send it, prove the record
-// again, and repeat while the new Loss is Repairable: a lost deactivation or move may take two operations.
+// Repair returns the next operation needed to restore the lost changes, and the issuedAt to sign it with. Send it, prove the
+// record again, and repeat while the new Loss is Repairable: a lost deactivation or move may take two operations.
 //
 // If possible, the operation also undoes changes that others have signed since the restore. The error's kind is Forbidden if
 // another key must sign.
-func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, iat time.Time, err error) {
+func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, issuedAt time.Time, err error) {
 	if !l.Repairable() {
 		return nil, now, registry.Errorf(registry.Conflict, "this wallet has nothing to sign again in %s", l.id)
 	}

@@ -51,21 +51,21 @@ func (e OperationEffects) Texts() (texts []string) {
 }
 
 // EffectsOf returns the effects of the operation with this sequence number.
-func (inv *StrandInventory) EffectsOf(seq uint64) OperationEffects {
+func (inv *StrandInventory) EffectsOf(operationSeq uint64) OperationEffects {
 	before := new(registry.Record)
-	for earlier := seq; earlier > 0; earlier-- {
+	for earlier := operationSeq; earlier > 0; earlier-- {
 		if record := inv.History.Operation(earlier - 1).Operation.Record; record != nil {
 			before = record
 			break
 		}
 	}
-	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
+	return inv.effects(before, inv.History.Operation(operationSeq).Operation.Content, false)
 }
 
 // EffectsOfUndoneOperation is like EffectsOf, for an operation that is being undone. It does not warn about the consequences of
 // an identity change, because the undo ends those consequences.
-func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) OperationEffects {
-	e := inv.EffectsOf(seq)
+func (inv *StrandInventory) EffectsOfUndoneOperation(operationSeq uint64) OperationEffects {
+	e := inv.EffectsOf(operationSeq)
 	for i := range e {
 		if e[i].Text == identityChanged {
 			e[i].Text = "identity changed"
@@ -76,8 +76,8 @@ func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) OperationEffect
 
 // PublicEffects describes an operation's effects for a reader who does not own the record. It names no strand, and writes
 // countries in upper case, as web pages do.
-func PublicEffects(history *registry.Replay, seq uint64) []string {
-	e := (&StrandInventory{History: history, upperCase: true}).EffectsOf(seq)
+func PublicEffects(history *registry.Replay, operationSeq uint64) []string {
+	e := (&StrandInventory{History: history, upperCase: true}).EffectsOf(operationSeq)
 	for i := range e {
 		switch e[i].Text {
 		case unnamedChange:
@@ -89,11 +89,11 @@ func PublicEffects(history *registry.Replay, seq uint64) []string {
 	return e.Texts()
 }
 
-// PreviewEffects returns the effects that a planned operation (next) would have if it disclosed the given strands. For an
-// organisation, next.Iat must be set, because that time distinguishes a stolen key from a retired one.
-func (inv *StrandInventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) OperationEffects {
+// PreviewEffects returns the effects that a planned operation would have if it disclosed the given strands. For an
+// organisation, planned.Iat must be set, because that time distinguishes a stolen key from a retired one.
+func (inv *StrandInventory) PreviewEffects(planned registry.Content, strands ...registry.Disclosure) OperationEffects {
 	inv.add(strands)
-	return inv.effects(inv.History.InForce(), next, inv.IsComplete())
+	return inv.effects(inv.History.InForce(), planned, inv.IsComplete())
 }
 
 // effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests in that

@@ -33,14 +33,14 @@ type StrandInventory struct {
 
 // NewStrandInventory collects the strands from a verified history and from the wallet directory, plus any that are passed as
 // arguments. dir may be empty. On error, the result is still usable, but lacks the strands from dir.
-func NewStrandInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*StrandInventory, error) {
+func NewStrandInventory(history *registry.Replay, dir wallet.Dir, extraStrands ...registry.Disclosure) (*StrandInventory, error) {
 	inv := &StrandInventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {
 		inv.add(o.Operation.Disclosures)
 	}
 	kept, err := dir.Strands(history.Lineage().ID)
 	inv.add(kept)
-	inv.add(more)
+	inv.add(extraStrands)
 	return inv, err
 }
 
@@ -50,15 +50,15 @@ func (inv *StrandInventory) add(strands []registry.Disclosure) {
 	}
 }
 
-// Fetch fetches the private strands from the registry, unless it has already done so. key must be a current rotation key. New
+// Fetch fetches the private strands from the registry, unless it has already done so. rotationKey must be current. New
 // strands are saved in the wallet directory if possible.
-func (inv *StrandInventory) Fetch(ctx context.Context, c *client.Client, key jws.Signer) error {
+func (inv *StrandInventory) Fetch(ctx context.Context, c *client.Client, rotationKey jws.Signer) error {
 	if inv.stated != nil {
 		return nil
 	}
 
 	id := inv.History.Lineage().ID
-	private, err := c.Private(ctx, id, HomeCountry(inv.History), key)
+	private, err := c.Private(ctx, id, HomeCountry(inv.History), rotationKey)
 	if err != nil {
 		return err
 	}

@@ -165,9 +165,9 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 	return cmp.Or(err, writeErr)
 }
 
-// ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. The result "until"
+// ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. undoDeadline
 // is zero if the operation cannot be undone.
-func ExplainOperation(inv *StrandInventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
+func ExplainOperation(inv *StrandInventory, o registry.Accepted, now time.Time) (lines []string, undoDeadline time.Time) {
 	for _, text := range inv.EffectsOf(o.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)
 	}
@@ -175,8 +175,9 @@ func ExplainOperation(inv *StrandInventory, o registry.Accepted, now time.Time) 
 	able := inv.History.Lineage().Undoable(registry.MillisOf(now), window)
 	if !slices.ContainsFunc(able, func(s registry.EffectiveOperation) bool { return s.Op == o.Operation.Name }) {
 		const final = "  This cannot be undone: the time is over, or the strongest key has signed it or a later change."
-		return append(lines, final), until
+		return append(lines, final), undoDeadline
 	}
-	until = o.Time.Add(window).Time()
-	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", formatTimeLeft(until.Sub(now)), stamp(until))), until
+	undoDeadline = o.Time.Add(window).Time()
+	timeLeft := formatTimeLeft(undoDeadline.Sub(now))
+	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", timeLeft, stamp(undoDeadline))), undoDeadline
 }

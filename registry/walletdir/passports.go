@@ -76,19 +76,19 @@ func (all byID) saw(op *registry.Operation) {
 }
 
 // ListPassports returns the passports that were updated or checked using this wallet directory. The error lists the skipped files.
-func ListPassports(dir wallet.Dir) (list []*PassportSummary, damage error) {
+func ListPassports(dir wallet.Dir) (list []*PassportSummary, skippedFiles error) {
 	all := byID{}
 	for _, path := range jsonFiles(dir, "proofs") {
 		if err := all.readProof(path); err != nil {
-			damage = errors.Join(damage, DamagedError(path, err))
+			skippedFiles = errors.Join(skippedFiles, DamagedError(path, err))
 		}
 	}
 	for _, path := range jsonFiles(dir, "passports") {
-		damage = errors.Join(damage, all.readSent(path))
+		skippedFiles = errors.Join(skippedFiles, all.readSent(path))
 	}
 
 	owner, err := ReadOwner(dir)
-	damage = errors.Join(damage, err)
+	skippedFiles = errors.Join(skippedFiles, err)
 	if owner.Ready() {
 		own := all.of(owner.Passport)
 		own.Own = true
@@ -98,10 +98,10 @@ func ListPassports(dir wallet.Dir) (list []*PassportSummary, damage error) {
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if p := all[id]; p.record == nil || p.record.Kind == registry.Passport {
 			list = append(list, p)
-			damage = errors.Join(damage, p.complete(dir))
+			skippedFiles = errors.Join(skippedFiles, p.complete(dir))
 		}
 	}
-	return list, damage
+	return list, skippedFiles
 }
 
 func jsonFiles(dir wallet.Dir, folder string) (paths []string) {

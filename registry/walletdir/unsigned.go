@@ -66,24 +66,24 @@ type UnsignedChange struct {
 	Policy    registry.Policy
 }
 
-// ParseUnsignedChange parses a file that WriteUnsignedChange wrote. name is the file's name, for error messages.
-func ParseUnsignedChange(name string, text []byte) (u UnsignedChange, err error) {
-	if err := formatversion.CheckJSON(name, text, FileFormatVersion); err != nil {
+// ParseUnsignedChange parses a file that WriteUnsignedChange wrote. fileName is used in error messages.
+func ParseUnsignedChange(fileName string, text []byte) (u UnsignedChange, err error) {
+	if err := formatversion.CheckJSON(fileName, text, FileFormatVersion); err != nil {
 		return u, err
 	}
 	var f unsignedFile
 	if err := json.Unmarshal(text, &f); err != nil || f.V != FileFormatVersion || f.Draft == "" {
 		return u, errtag.NoUnsignedFile.Wrap(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
-			name))
+			fileName))
 	}
 
 	op, err := registry.ParseOperation([]byte(f.Draft))
 	if err != nil {
-		return u, DamagedError(name, err)
+		return u, DamagedError(fileName, err)
 	}
 	history, err := client.ReplayEntries(op.ID, f.Policy, f.History)
 	if err != nil {
-		return u, fmt.Errorf("%s: %w", name, err)
+		return u, fmt.Errorf("%s: %w", fileName, err)
 	}
 	if history.InForce() == nil {
 		return u, registry.Errorf(registry.Gone, "%s was erased", op.ID)
@@ -93,7 +93,7 @@ func ParseUnsignedChange(name string, text []byte) (u UnsignedChange, err error)
 	for _, text := range f.Strands {
 		d, err := registry.ParseDisclosure(text)
 		if err != nil {
-			return u, DamagedError(name, err)
+			return u, DamagedError(fileName, err)
 		}
 		strands = append(strands, d)
 	}
@@ -111,18 +111,18 @@ func ParseUnsignedChange(name string, text []byte) (u UnsignedChange, err error)
 
 // Sign signs the change, and dates it with the time at which it will be sent. It fails if the change would be invalid at that
 // time.
-func (u UnsignedChange) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
+func (u UnsignedChange) Sign(key jws.Signer, sendTime time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
-	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
+	if last := history.Lineage().Updated.Time(); sendTime.Unix()+u.Policy.MaxClockSkew < last.Unix() {
 		return nil, registry.Errorf(registry.Invalid,
 			"this machine's clock says %s, which is before the record's last change at %s: set the clock to the correct time",
-			stamp(at), stamp(last))
+			stamp(sendTime), stamp(last))
 	}
-	op, err := u.draftAt(at).Sign(key, at)
+	op, err := u.draftAt(sendTime).Sign(key, sendTime)
 	if err != nil {
 		return nil, err
 	}
-	return op, history.Check(op, max(registry.MillisOf(at), history.Lineage().Updated))
+	return op, history.Check(op, max(registry.MillisOf(sendTime), history.Lineage().Updated))
 }
 
 // draftAt returns the draft with its key retirement times moved to the signing time. If they stayed at the time of preparation,

@@ -32,16 +32,16 @@ func Read(path string, into any) error {
 	return nil
 }
 
-// ReadJSONStreaming is like Read, but does not hold the whole file in memory. The version argument must point to the "v" field of the
+// ReadJSONStreaming is like Read, but does not hold the whole file in memory. versionField must point to the "v" field of the
 // value being decoded.
-func ReadJSONStreaming(path string, into any, version *int) error {
+func ReadJSONStreaming(path string, into any, versionField *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	err = json.UnmarshalRead(f, into)
-	if err == nil && *version == FileFormatVersion {
+	if err == nil && *versionField == FileFormatVersion {
 		return nil
 	}
 	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
@@ -68,6 +68,6 @@ func Write(path string, content any) error {
 }
 
 // Path returns the path of a file in a wallet directory.
-func Path(dir wallet.Dir, names ...string) string {
-	return filepath.Join(string(dir), filepath.Join(names...))
+func Path(dir wallet.Dir, elements ...string) string {
+	return filepath.Join(string(dir), filepath.Join(elements...))
 }

@@ -24,17 +24,19 @@ const CursorStart = "start"
 const maxNumber = 1<<63 - 1
 
 // CursorAt returns the Cursor of the entry with the given timeline number and position or index.
-func CursorAt(timeline, number uint64) Cursor { return Cursor{timeline, number + 1} }
+func CursorAt(timelineNumber, positionOrIndex uint64) Cursor {
+	return Cursor{timelineNumber, positionOrIndex + 1}
+}
 
 // Number returns the position or index that c refers to, or 0 for the zero Cursor.
 func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 
-// Before reports whether c is earlier than d. It compares the timeline numbers first, and then the positions or indexes.
-func (c Cursor) Before(d Cursor) bool {
-	if c.Epoch != d.Epoch {
-		return c.Epoch < d.Epoch
+// Before reports whether c is earlier than other. It compares the timeline numbers first, and then the positions or indexes.
+func (c Cursor) Before(other Cursor) bool {
+	if c.Epoch != other.Epoch {
+		return c.Epoch < other.Epoch
 	}
-	return c.Next < d.Next
+	return c.Next < other.Next
 }
 
 // Append appends the text of c to dst.

@@ -130,11 +130,11 @@ const (
 func RecordPath(id registry.ID) string { return PathRecords + string(id) }
 
 // HistoryPath returns the path that lists the operations of the record id. The list begins after the operation whose seq is
-// *after, or with the first operation if that pointer is nil. If limit is 0, the registry uses DefaultPage.
-func HistoryPath(id registry.ID, after *uint64, limit int) string {
+// *afterSeq, or with the first operation if that pointer is nil. If limit is 0, the registry uses DefaultPage.
+func HistoryPath(id registry.ID, afterSeq *uint64, limit int) string {
 	q := url.Values{}
-	if after != nil {
-		q.Set(ParamAfter, strconv.FormatUint(*after, 10))
+	if afterSeq != nil {
+		q.Set(ParamAfter, strconv.FormatUint(*afterSeq, 10))
 	}
 	if limit > 0 {
 		q.Set(ParamLimit, strconv.Itoa(limit))
@@ -142,9 +142,9 @@ func HistoryPath(id registry.ID, after *uint64, limit int) string {
 	return withQuery(RecordPath(id)+SuffixOperations, q)
 }
 
-// BundlePath returns the path of one page of the proof of id. If sealed is true, the node first waits until everything that it
-// has applied is published.
-func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
+// BundlePath returns the path of one page of the proof of id. If waitUntilPublished is true, the node first waits until
+// everything that it has applied is published.
+func BundlePath(id registry.ID, q proof.Query, waitUntilPublished bool) string {
 	v := url.Values{}
 	if q.From > 0 {
 		v.Set(ParamFrom, strconv.FormatUint(q.From, 10))
@@ -155,20 +155,20 @@ func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
 	if q.Version != "" {
 		v.Set(ParamVersion, string(q.Version))
 	}
-	if sealed {
+	if waitUntilPublished {
 		v.Set(ParamSealed, "true")
 	}
 	return withQuery(RecordPath(id)+SuffixBundle, v)
 }
 
 // EventsPath returns the path of the events after a cursor. If limit is 0, there is no limit.
-func EventsPath(after Cursor, limit int, follow bool) string {
-	return withQuery(PathEvents, eventsQuery(after, limit, follow))
+func EventsPath(after Cursor, limit int, keepStreaming bool) string {
+	return withQuery(PathEvents, eventsQuery(after, limit, keepStreaming))
 }
 
 // SealsPath is like EventsPath, but includes the log's seals.
-func SealsPath(after Cursor, limit int, follow bool) string {
-	q := eventsQuery(after, limit, follow)
+func SealsPath(after Cursor, limit int, keepStreaming bool) string {
+	q := eventsQuery(after, limit, keepStreaming)
 	q.Set(ParamSeals, "true")
 	return withQuery(PathEvents, q)
 }

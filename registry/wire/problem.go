@@ -62,13 +62,13 @@ func StatusOf(k registry.Kind) int {
 // KindOfStatus derives an error kind from the status of a response that names no kind. Such a response may come from a proxy or
 // the wrong web server, whose 404 says nothing about a record. The result is therefore never a kind that implies a registry's
 // decision, such as NotFound.
-func KindOfStatus(status int) registry.Kind {
+func KindOfStatus(httpStatus int) registry.Kind {
 	switch {
-	case status == http.StatusTooManyRequests:
+	case httpStatus == http.StatusTooManyRequests:
 		return registry.Quota
-	case status == http.StatusInternalServerError:
+	case httpStatus == http.StatusInternalServerError:
 		return registry.Internal
-	case status > http.StatusInternalServerError, status == http.StatusRequestTimeout: // may be transient
+	case httpStatus > http.StatusInternalServerError, httpStatus == http.StatusRequestTimeout: // may be transient
 		return registry.Unavailable
 	}
 	return registry.Unverifiable
@@ -151,8 +151,8 @@ func problemOfKind(k registry.Kind) Problem {
 }
 
 // BlankProblem returns a problem of type TypeBlank, which has a status and a detail but no error kind.
-func BlankProblem(status int, detail string) Problem {
-	return Problem{Type: TypeBlank, Title: http.StatusText(status), Status: status, Detail: detail}
+func BlankProblem(httpStatus int, detail string) Problem {
+	return Problem{Type: TypeBlank, Title: http.StatusText(httpStatus), Status: httpStatus, Detail: detail}
 }
 
 // Err turns p back into the error that it was made from. If the type of p is not one of the registry's, the
@@ -226,13 +226,13 @@ func decodeProblem(status int, header http.Header, body []byte) (p Problem, unre
 }
 
 // Foreign returns the error message for a response with an unexpected media type.
-func Foreign(status int, header http.Header, expected string) string {
+func Foreign(httpStatus int, header http.Header, expectedMediaType string) string {
 	what := "no media type"
 	if given := mediaType(header.Get("Content-Type")); given != "" {
 		what = fmt.Sprintf("%.60q", given)
 	}
 	return fmt.Sprintf("answered %d %s with %s: expected %s, so this is a proxy or another web server, not a registry",
-		status, http.StatusText(status), what, expected)
+		httpStatus, http.StatusText(httpStatus), what, expectedMediaType)
 }
 
 // mediaType returns the media type in a Content-Type header, without parameters and in lower case.
@@ -244,15 +244,15 @@ func mediaType(contentType string) string {
 // IsMediaType reports whether a Content-Type header has the wanted media type. It ignores parameters.
 func IsMediaType(contentType, want string) bool { return mediaType(contentType) == want }
 
-// Decode parses one of this package's JSON bodies into v. It ignores unknown fields, so that a client can
+// Decode parses one of this package's JSON bodies into target. It ignores unknown fields, so that a client can
 // read responses from newer registries. Field names are case-sensitive, and duplicates are rejected. The
 // error's kind is Unverifiable, meaning that the registry's response could not be understood.
-func Decode(data []byte, v any) error {
-	if err := json.Unmarshal(data, v); err != nil {
+func Decode(jsonBody []byte, target any) error {
+	if err := json.Unmarshal(jsonBody, target); err != nil {
 		return registry.Errorf(registry.Unverifiable, "the registry's answer cannot be read: %v", err)
 	}
 	return nil
 }
 
-// Encode returns v, a body of this package, as JSON for the wire.
-func Encode(v any) ([]byte, error) { return json.Marshal(v, json.Deterministic(true)) }
+// Encode returns one of this package's bodies as JSON for the wire.
+func Encode(body any) ([]byte, error) { return json.Marshal(body, json.Deterministic(true)) }

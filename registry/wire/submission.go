@@ -57,9 +57,9 @@ var Submissions = []Submission{
 
 // SubmissionOf returns how to send a signed object. Anything that is not a known statement is sent as
 // an operation, so that the registry reports what is wrong with it.
-func SubmissionOf(object []byte) Submission {
-	if !bytes.Contains(object, []byte("~")) {
-		msg, err := jws.Parse(object, MaxStatement)
+func SubmissionOf(signedObject []byte) Submission {
+	if !bytes.Contains(signedObject, []byte("~")) {
+		msg, err := jws.Parse(signedObject, MaxStatement)
 		i := slices.IndexFunc(Submissions, func(s Submission) bool { return s.Typ == msg.Header().Typ })
 		if err == nil && i >= 0 {
 			return Submissions[i]

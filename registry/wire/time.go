@@ -44,8 +44,10 @@ func AppendTime(dst []byte, m registry.Millis) []byte {
 	return append(dst, '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
-// AppendSeconds appends m in SecondsLayout, truncated to the second.
-func AppendSeconds(dst []byte, m registry.Millis) []byte { return append(appendSeconds(dst, m), 'Z') }
+// AppendSeconds appends timestamp in SecondsLayout, truncated to the second.
+func AppendSeconds(dst []byte, timestamp registry.Millis) []byte {
+	return append(appendSeconds(dst, timestamp), 'Z')
+}
 
 // appendSeconds formats m up to the second. It avoids package time's formatting, which took a third of the
 // time to render a response.

@@ -24,7 +24,7 @@ const (
 )
 
 // OriginHash returns a log's name in a witness's URLs: the SHA-256 of its origin, in hexadecimal.
-func OriginHash(origin string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(origin))) }
+func OriginHash(logOrigin string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(logOrigin))) }
 
 // AddCheckpoint asks a witness for a cosignature.
 type AddCheckpoint struct {

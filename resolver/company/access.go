@@ -72,19 +72,19 @@ func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 // Locations returns the URLs of the grant's strands that the gate allowed when it issued the last token. Each URL ends
 // in "/". There is at least one, unless the grant contains only identity links (attestations). The URLs change when the
 // holder moves to another vault, and this Access then maps the old URLs to the new ones.
-func (a *Access) Locations() (locations []string) {
+func (a *Access) Locations() (strandURLs []string) {
 	s := a.state.Load()
 	for _, path := range s.usable {
-		locations = append(locations, s.location(path))
+		strandURLs = append(strandURLs, s.location(path))
 	}
-	return locations
+	return strandURLs
 }
 
 // Classes returns the data classes of the strand at one of the Locations. If the gate does not report them, it returns
 // the grant's classes.
-func (a *Access) Classes(location string) []string {
+func (a *Access) Classes(strandURL string) []string {
 	s := a.state.Load()
-	if classes := s.classes[s.paths[location]]; classes != nil {
+	if classes := s.classes[s.paths[strandURL]]; classes != nil {
 		return slices.Clone(classes)
 	}
 	return slices.Clone(s.grant.Class)

@@ -58,9 +58,9 @@ func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault
 }
 
 // Files lists all files of the strand at one of the Locations, with names such as "2026/march.json". To read one, join
-// location and name with url.JoinPath. Like a read, a listing counts as an access to the holder's data.
-func (a *Access) Files(ctx context.Context, location string) (files []vault.Item, _ error) {
-	err := a.retrying(ctx, location, func(s *vault.Session, path string) (err error) {
+// strandURL and name with url.JoinPath. Like a read, a listing counts as an access to the holder's data.
+func (a *Access) Files(ctx context.Context, strandURL string) (files []vault.Item, _ error) {
+	err := a.retrying(ctx, strandURL, func(s *vault.Session, path string) (err error) {
 		files, err = s.Files(ctx, path)
 		return err
 	})
@@ -72,8 +72,8 @@ func (a *Access) Files(ctx context.Context, location string) (files []vault.Item
 //
 // Append cannot replay the body, so it does not retry. After an error with the reason grant.Replaced or vault.Unauthorised,
 // nothing was stored and the Access has a new token: call Append again. After vault.Unreachable the file may have been stored.
-func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*grant.Receipt, error) {
-	s, path, err := a.stateFor(ctx, location, nil)
+func (a *Access) Append(ctx context.Context, strandURL string, u vault.Upload) (*grant.Receipt, error) {
+	s, path, err := a.stateFor(ctx, strandURL, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -45,14 +45,14 @@ type News struct {
 // A "granted" receipt may announce the successor of a grant whose vault is gone. To find out, call Resume with a Grant in which
 // only Name (the receipt's grant ID) and Aud (the provider) are set. grant.Grant.Succeeds then reports whether the verified grant
 // replaces a stored one.
-func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
+func (c *Company) Changes(ctx context.Context, provider registry.ID, afterCursor string) (News, error) {
 	life := func(*vault.Gate) time.Duration {
 		return 24 * time.Hour // a long TTL for the gate's metadata, so that polling costs no extra requests
 	}
 
 	var page vault.News
 	err := c.atGate(ctx, provider, life, func(d discovered) (err error) {
-		page, err = d.companySession.News(ctx, after)
+		page, err = d.companySession.News(ctx, afterCursor)
 		if err != nil {
 			c.gates.CompareAndDelete(provider, d) // the gate's clock or features may have changed
 		}
@@ -67,7 +67,7 @@ func (c *Company) Changes(ctx context.Context, provider registry.ID, after strin
 		n.Changed = append(n.Changed, change.Grant)
 	}
 
-	resumed := after != "" && !page.Reset // a resumed page may begin in the middle of a grant's receipt chain
+	resumed := afterCursor != "" && !page.Reset // a resumed page may begin in the middle of a grant's receipt chain
 	list := c.newReceiptList(provider, resumed)
 	for _, line := range page.Receipts {
 		switch r, err := list.check(ctx, line); {

@@ -25,14 +25,14 @@ const (
 	offerAge   = 24 * time.Hour     // age at which Offers re-signs an offer
 )
 
-// Offer signs an offer that anybody can accept. The parameter valid is its lifetime, at most grant.MaxOfferLife. Serve its Text
+// Offer signs an offer that anybody can accept. validFor is its lifetime, at most grant.MaxOfferLife. Serve its Text
 // as one line at grant.PathOffers, or use Publish, which signs and serves offers.
 //
 // Offer validates the offer against the company's verified record, as a wallet will. The errors are those of grant.Listing.Sign
 // and grant.Offer.Check.
-func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duration) (*grant.Offer, error) {
+func (c *Company) Offer(ctx context.Context, l grant.Listing, validFor time.Duration) (*grant.Offer, error) {
 	now := time.Now()
-	o, err := l.Sign(c.by, now, valid)
+	o, err := l.Sign(c.by, now, validFor)
 	if err != nil {
 		return nil, err
 	}
@@ -42,9 +42,9 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 	return o, nil
 }
 
-// AcceptOffer handles a wallet's response to one of these offers. answer is the query string that the browser sent to the offer's
-// redirect URI, with the parameters provider and grant. AcceptOffer fetches the grant from its vault, verifies it, and returns
-// the accepted offer.
+// AcceptOffer handles a wallet's response to one of these offers. redirectQuery is the query string that the browser sent to the
+// offer's redirect URI, with the parameters provider and grant. AcceptOffer fetches the grant from its vault, verifies it, and
+// returns the accepted offer.
 //
 // Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor, since an
 // attacker can make a victim open the attacker's response URL. Store the grant under its passport, Grant().Iss, and show the
@@ -52,10 +52,10 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 // passport and offer.
 //
 // The error's reason is WrongAnswer, OfferEnded, or a reason from Resume. With grant.Replaced, the error names the successor.
-func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
+func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, redirectQuery url.Values) (*Access, *grant.Offer, error) {
 	// A response to an offer has no matching grant.Request, so check it against an empty request. That rejects any response with
 	// a "state" parameter.
-	provider, name, err := readAnswer(new(grant.Request), answer)
+	provider, name, err := readAnswer(new(grant.Request), redirectQuery)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -147,6 +147,6 @@ func (p *Offers) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 }
 
 // Accept is Company.AcceptOffer for these offers. Read its warning about sessions.
-func (p *Offers) Accept(ctx context.Context, answer url.Values) (*Access, *grant.Offer, error) {
-	return p.company.AcceptOffer(ctx, p.current(), answer)
+func (p *Offers) Accept(ctx context.Context, redirectQuery url.Values) (*Access, *grant.Offer, error) {
+	return p.company.AcceptOffer(ctx, p.current(), redirectQuery)
 }

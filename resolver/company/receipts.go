@@ -28,12 +28,12 @@ type Receipt struct {
 	Void bool
 }
 
-// Receipts yields the receipts of all the company's grants at one provider, oldest first. They include revocations. The parameter
-// after is a Cursor, or "" to start at the beginning. Each grant's hash chain is checked from its first yielded receipt. An error
-// ends the sequence. A line that is not signed by any of the provider's keys is skipped, and its error is yielded last.
-func (c *Company) Receipts(ctx context.Context, provider registry.ID, after string) iter.Seq2[Receipt, error] {
+// Receipts yields the receipts of all the company's grants at one provider, oldest first. They include revocations.
+// afterCursor is a Cursor, or "" to start at the beginning. Each grant's hash chain is checked from its first yielded receipt. An
+// error ends the sequence. A line that is not signed by any of the provider's keys is skipped, and its error is yielded last.
+func (c *Company) Receipts(ctx context.Context, provider registry.ID, afterCursor string) iter.Seq2[Receipt, error] {
 	return func(yield func(Receipt, error) bool) {
-		if err := c.receipts(ctx, provider, after, func(r Receipt) bool { return yield(r, nil) }); err != nil {
+		if err := c.receipts(ctx, provider, afterCursor, func(r Receipt) bool { return yield(r, nil) }); err != nil {
 			yield(Receipt{}, err)
 		}
 	}

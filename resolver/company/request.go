@@ -13,22 +13,22 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Request signs a request that a person can approve in a wallet. The parameter valid is its lifetime, at most
+// Request signs a request that a person can approve in a wallet. validFor is its lifetime, at most
 // grant.MaxRequestLife. If ask.State or ask.Nonce is empty, it gets a random value. Keep the request's Text in the person's
 // session, and redirect the browser to the request's Link.
 //
 // Request validates the request against the company's verified record, as a wallet will. A use that is not accredited therefore
 // fails here, before any customer sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
-func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
-	if valid < time.Second || valid > grant.MaxRequestLife {
+func (c *Company) Request(ctx context.Context, ask grant.Ask, validFor time.Duration) (*grant.Request, error) {
+	if validFor < time.Second || validFor > grant.MaxRequestLife {
 		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",
-			valid, grant.MaxRequestLife)
+			validFor, grant.MaxRequestLife)
 	}
 
 	ask.State = cmp.Or(ask.State, rand.Text())
 	ask.Nonce = cmp.Or(ask.Nonce, rand.Text())
 	now := time.Now()
-	r, err := ask.Sign(c.by, now, valid)
+	r, err := ask.Sign(c.by, now, validFor)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 	return r, nil
 }
 
-// Accept handles the wallet's response to a request. The parameter answer is the query string that the browser sent to the
+// Accept handles the wallet's response to a request. redirectQuery is the query string that the browser sent to the
 // redirect URI. Accept fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and
 // Access.Link returns the requested identity attestations.
 //
@@ -49,11 +49,11 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 //
 // The error's reason is Denied if the person declined, WrongAnswer, or a reason from Resume or VerifyLinks. It is grant.Replaced
 // if the holder has already replaced the grant. The replacement cannot be tied to this request, so send a new request.
-func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
+func (c *Company) Accept(ctx context.Context, request *grant.Request, redirectQuery url.Values) (*Access, error) {
 	if request.SignIn {
 		return nil, registry.Errorf(registry.Invalid, "the request asks for a sign-in: pass its answer to SignIn, not to Accept")
 	}
-	provider, name, err := readAnswer(request, answer)
+	provider, name, err := readAnswer(request, redirectQuery)
 	if err != nil {
 		return nil, err
 	}

@@ -34,17 +34,17 @@ type SignIn struct {
 // with grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches the grant.
 //
 // SignIn keeps no state, so the caller must prevent replays: take the request from that browser's session, by its cookie, and
-// remove it from the session. Never look it up by a value in answer.
+// remove it from the session. Never look it up by a value in redirectQuery.
 //
 // The error's reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
 // grant.GranteeInactive, grant.EpochChanged, the reason why a record could not be verified, or a reason from Accept.
-func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url.Values) (*SignIn, error) {
+func (c *Company) SignIn(ctx context.Context, request *grant.Request, redirectQuery url.Values) (*SignIn, error) {
 	if !request.SignIn || request.Company != c.by.ID {
 		return nil, registry.Errorf(registry.Invalid, "the request is not a sign-in request from %s: set Ask.SignIn", c.by.ID)
 	}
 
 	now := time.Now()
-	statement, err := readSignIn(request, answer, now)
+	statement, err := readSignIn(request, redirectQuery, now)
 	if err != nil {
 		return nil, err
 	}

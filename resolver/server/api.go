@@ -67,15 +67,15 @@ type API struct {
 	records *resolverRecords
 }
 
-// NewAPI returns the HTTP server for rc.Resolver. It opens no files and no ports.
-func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) {
-	lookup.ApplyDefault(&rc.Deadline, DefaultDeadline)
-	lookup.ApplyDefault(&rc.MaxStaleKeyAge, proof.MaxAge)
-	p := &resolverRecords{resources: lookup.NewResources(config, log), APIConfig: rc}
+// NewAPI returns the HTTP server for apiConfig.Resolver. It opens no files and no ports.
+func NewAPI(lookupConfig lookup.Config, apiConfig APIConfig, log *slog.Logger) (*API, error) {
+	lookup.ApplyDefault(&apiConfig.Deadline, DefaultDeadline)
+	lookup.ApplyDefault(&apiConfig.MaxStaleKeyAge, proof.MaxAge)
+	p := &resolverRecords{resources: lookup.NewResources(lookupConfig, log), APIConfig: apiConfig}
 	p.clock = p.resources.Config().Clock
-	lookup.ApplyDefault(&rc.MissesPerSecond, DefaultMissesPerSecond)
-	if rc.MissesPerSecond > 0 {
-		rate := float64(rc.MissesPerSecond)
+	lookup.ApplyDefault(&apiConfig.MissesPerSecond, DefaultMissesPerSecond)
+	if apiConfig.MissesPerSecond > 0 {
+		rate := float64(apiConfig.MissesPerSecond)
 		burst := missBurstSeconds * rate
 		p.misses = limit.NewRateLimiter(rate, burst)
 		p.missesByID = limit.NewTokenBuckets[missedID](rate/missShares, burst/missShares)
@@ -372,13 +372,14 @@ func (p *resolverRecords) index(ctx context.Context) lookup.HomePage {
 	return page
 }
 
-// FindRecord looks up and verifies a record for a handler that was added with Handle. If fresh is true, it bypasses the resolver's
-// cache. The resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an error.
-func (s *API) FindRecord(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
+// FindRecord looks up and verifies a record for a handler that was added with Handle. If bypassCache is true, it bypasses the
+// resolver's cache. The resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an
+// error.
+func (s *API) FindRecord(r *http.Request, id registry.ID, bypassCache bool) (*resolver.Result, error) {
 	p := s.records
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
-	query := p.query(r, lookup.Query{ID: id, Fresh: fresh}, nil)
+	query := p.query(r, lookup.Query{ID: id, Fresh: bypassCache}, nil)
 	query.RecordOnly = true
 	found, err := p.Resolver.Find(ctx, string(id), query)
 	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {

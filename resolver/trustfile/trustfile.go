@@ -30,8 +30,8 @@ type NodeURLsFunc func(*proof.Trust) []string
 
 // Open reads the trust file at path. An empty path is treated as a file that lists no logs. Pass a nil NodeURLsFunc if the node
 // URLs come from a root zone.
-func Open(path string, nodes NodeURLsFunc) (*File, error) {
-	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
+func Open(path string, nodeURLs NodeURLsFunc) (*File, error) {
+	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodeURLs) })
 	if err != nil {
 		return nil, err
 	}

@@ -61,13 +61,13 @@ type watchedList struct {
 }
 
 // FingerprintFiles returns a string of the files' sizes and modification times, which changes whenever one of the files does.
-func FingerprintFiles(files []string) (version string) {
-	for _, file := range files {
+func FingerprintFiles(paths []string) (fingerprint string) {
+	for _, file := range paths {
 		if info, err := os.Stat(file); err == nil {
-			version += fmt.Sprintln(info.Size(), info.ModTime().UnixNano())
+			fingerprint += fmt.Sprintln(info.Size(), info.ModTime().UnixNano())
 		}
 	}
-	return version
+	return fingerprint
 }
 
 // replace switches to a new version of the list. Newly listed rows get the given priority.

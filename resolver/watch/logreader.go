@@ -18,8 +18,8 @@ type LogReader struct {
 	IDs          []registry.ID // the records to show; empty means all
 }
 
-// Read calls the show function for each log entry that matches IDs. In the entries of those records, it fills in Event.ID.
-func (j LogReader) Read(ctx context.Context, show func(wire.Event) error) (err error) {
+// Read calls onEvent for each log entry that matches IDs. In the entries of those records, it fills in Event.ID.
+func (j LogReader) Read(ctx context.Context, onEvent func(wire.Event) error) (err error) {
 	known := map[wire.Subject]registry.ID{}
 	for _, id := range j.IDs {
 		known[wire.Subject(id.Subject())] = id
@@ -32,7 +32,7 @@ func (j LogReader) Read(ctx context.Context, show func(wire.Event) error) (err e
 		if wanted {
 			e.ID = id
 		}
-		return show(e)
+		return onEvent(e)
 	}
 
 	follow := j.Follow

@@ -72,21 +72,21 @@ func Serve(t *testing.T, dir string, env []string, args ...string) string {
 }
 
 // StartNode starts a single development node, and returns its base URL and data directory.
-func StartNode(t *testing.T) (url, data string) {
+func StartNode(t *testing.T) (url, dataDir string) {
 	t.Helper()
-	data = filepath.Join(t.TempDir(), "d")
-	return Serve(t, "", nil, "serve", "--dev", "--country", "xz", "--data", data, "--http", "127.0.0.1:0", "--admin", "off"), data
+	dataDir = filepath.Join(t.TempDir(), "d")
+	return Serve(t, "", nil, "serve", "--dev", "--country", "xz", "--data", dataDir, "--http", "127.0.0.1:0", "--admin", "off"), dataDir
 }
 
 // AwaitLog waits until the server log of p matches a pattern, and returns the match and its groups.
-func AwaitLog(t *testing.T, p *proc.Process, pattern string) (found []string) {
+func AwaitLog(t *testing.T, p *proc.Process, pattern string) (submatches []string) {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
 	if err := p.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc(pattern, func() bool {
-		found = want.FindStringSubmatch(p.Log())
-		return found != nil
+		submatches = want.FindStringSubmatch(p.Log())
+		return submatches != nil
 	})); err != nil {
 		t.Fatal(err)
 	}
-	return found
+	return submatches
 }

@@ -109,7 +109,7 @@ func (f *Flight[T]) Start(r *Runner) *Flight[T] {
 var ErrUnfinished = cause.Timeout.Errorf("the work has not finished in time")
 
 // Wait blocks until the flight ends, and returns its result. If ctx ends first, it returns ErrUnfinished.
-func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {
+func (f *Flight[T]) Wait(ctx context.Context) (zero T, _ error) {
 	f.waiting.Add(1)
 	defer f.waiting.Add(-1)
 
@@ -123,6 +123,6 @@ func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {
 		return f.value, f.err
 	default:
 		f.left.Store(true)
-		return none, ErrUnfinished
+		return zero, ErrUnfinished
 	}
 }

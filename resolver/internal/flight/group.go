@@ -63,8 +63,8 @@ type QueueingGroup[T any] struct {
 
 // NewQueueingGroup returns an empty QueueingGroup. If a flight fails with the given outage error, the queued flight fails with
 // the same error without running, so that its callers need not wait for a second timeout.
-func NewQueueingGroup[T any](r *Runner, outage error) *QueueingGroup[T] {
-	return &QueueingGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
+func NewQueueingGroup[T any](r *Runner, outageErr error) *QueueingGroup[T] {
+	return &QueueingGroup[T]{runner: r, outage: outageErr, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
 
 // QueuedFlight returns the flight with this name that is waiting to start, or nil.

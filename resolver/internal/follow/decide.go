@@ -20,14 +20,15 @@ const (
 	Changed
 )
 
-// ChangeStatusSince reports whether a cached response is still current. provedAt is the log's size when the response was proved.
-func ChangeStatusSince(f ChangeSummary, provedAt int64) ChangeStatus {
+// ChangeStatusSince reports whether a cached response is still current. provedLogSize is the log's size when the response was
+// proved.
+func ChangeStatusSince(changes ChangeSummary, provedLogSize int64) ChangeStatus {
 	switch {
-	case f.LastChange > provedAt:
+	case changes.LastChange > provedLogSize:
 		return Changed
-	case f.LastBarrier > provedAt, provedAt > f.To:
+	case changes.LastBarrier > provedLogSize, provedLogSize > changes.To:
 		return Unknown
-	case provedAt < f.From:
+	case provedLogSize < changes.From:
 		return NeedsEarlierLeaves
 	}
 	return Unchanged

@@ -14,7 +14,7 @@ type VerifiedRange struct {
 
 // Verify checks that appending the leaves to the starting log yields a log with the given size and root. The caller must have
 // verified the size and the root, but the starting log need not be trusted. The error's kind is Unverifiable.
-func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (VerifiedRange, error) {
+func Verify(start merkle.Log, leaves []merkle.Leaf, endSize int64, endRoot merkle.Hash) (VerifiedRange, error) {
 	end := start
 	fingerprints := make([]LogFingerprint, len(leaves))
 	for i, leaf := range leaves {
@@ -22,9 +22,9 @@ func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash
 		fingerprints[i] = fingerprintOf(end, leaf)
 	}
 
-	if end.Size() != size || end.Root() != root {
+	if end.Size() != endSize || end.Root() != endRoot {
 		return VerifiedRange{}, registry.Errorf(registry.Unverifiable,
-			"the node's log entries from %d to %d do not fit the log's signed checkpoint", start.Size(), size)
+			"the node's log entries from %d to %d do not fit the log's signed checkpoint", start.Size(), endSize)
 	}
 	return VerifiedRange{leaves, fingerprints, end}, nil
 }

@@ -26,9 +26,9 @@ type leafRow struct {
 	fingerprint LogFingerprint // fingerprint of the log that ends with this leaf
 }
 
-// NewLastChangeTable returns a table that covers at most capacity leaves. When the table is full, it drops the oldest quarter.
-func NewLastChangeTable(capacity int64) *LastChangeTable {
-	return &LastChangeTable{capacity: capacity, changes: map[ShortKey]int64{}}
+// NewLastChangeTable returns a table that covers at most maxLeaves leaves. When the table is full, it drops the oldest quarter.
+func NewLastChangeTable(maxLeaves int64) *LastChangeTable {
+	return &LastChangeTable{capacity: maxLeaves, changes: map[ShortKey]int64{}}
 }
 
 // ShortKey is a subject's key, truncated to save memory. A collision only causes an unnecessary fetch.
@@ -49,17 +49,17 @@ func (t *LastChangeTable) SummarizeChanges(subjects ...merkle.Key) ChangeSummary
 	return f
 }
 
-// ChangedSubjects returns the subjects changed by the leaves in [from, to), sorted and without duplicates. It returns false if
-// the table does not cover that whole range.
-func (t *LastChangeTable) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
+// ChangedSubjects returns the subjects changed by the leaves in [fromLeaf, toLeaf), sorted and without duplicates. It returns
+// false if the table does not cover that whole range.
+func (t *LastChangeTable) ChangedSubjects(fromLeaf, toLeaf int64) (keys []ShortKey, covered bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if from < t.from || to > t.to {
+	if fromLeaf < t.from || toLeaf > t.to {
 		return nil, false
 	}
 
-	for _, leaf := range t.leaves[from-t.from : to-t.from] {
-		if t.changes[leaf.subject] > from { // skips the leaves of seals and barriers
+	for _, leaf := range t.leaves[fromLeaf-t.from : toLeaf-t.from] {
+		if t.changes[leaf.subject] > fromLeaf { // skips the leaves of seals and barriers
 			keys = append(keys, leaf.subject)
 		}
 	}
@@ -67,14 +67,15 @@ func (t *LastChangeTable) ChangedSubjects(from, to int64) (keys []ShortKey, kept
 	return slices.Compact(keys), true
 }
 
-// Fingerprint returns the log's fingerprint at the given size. It returns false if the table lacks the leaf at position size-1.
-func (t *LastChangeTable) Fingerprint(size int64) (_ LogFingerprint, kept bool) {
+// Fingerprint returns the log's fingerprint at the given size. It returns false if the table lacks the leaf at position
+// logSize-1.
+func (t *LastChangeTable) Fingerprint(logSize int64) (_ LogFingerprint, covered bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if size <= t.from || size > t.to {
+	if logSize <= t.from || logSize > t.to {
 		return 0, false
 	}
-	return t.leaves[size-1-t.from].fingerprint, true
+	return t.leaves[logSize-1-t.from].fingerprint, true
 }
 
 // OldestKeptPosition returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.

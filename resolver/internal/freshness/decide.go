@@ -73,11 +73,11 @@ type AgeLimits struct {
 }
 
 // Decide returns what to do with a cached response. Unless the facts change, a Fresh or Stale verdict is valid in the interval
-// [f.Fetched, until).
+// [f.Fetched, validUntil).
 //
 // During an outage, a response may still be served as stale after routine events: a new root zone that keeps its keys, one
 // restore, or a change to a provider. In the last case, the caller must withhold that provider's endpoints.
-func Decide(f CachedResponseFacts, l AgeLimits) (_ Verdict, until time.Time) {
+func Decide(f CachedResponseFacts, l AgeLimits) (_ Verdict, validUntil time.Time) {
 	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == ConflictingZone
 	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != SameOrOlderZone
 	lacksData := f.Incomplete || f.ProviderChanged && !f.CanRecomputeEndpoints
@@ -89,22 +89,22 @@ func Decide(f CachedResponseFacts, l AgeLimits) (_ Verdict, until time.Time) {
 	case f.Outage && f.Absent: // an absence is returned as an error, which cannot be marked as stale
 		return Fetch, time.Time{}
 	case f.Outage && f.SuspendedOrRevoked:
-		verdict, until = Stale, f.expiry(l.MaxAge, l.MaxAge)
+		verdict, validUntil = Stale, f.expiry(l.MaxAge, l.MaxAge)
 	case f.Outage:
-		verdict, until = Stale, f.expiry(l.MaxStale, l.MaxStale)
+		verdict, validUntil = Stale, f.expiry(l.MaxStale, l.MaxStale)
 	case superseded, lacksData:
 		return Fetch, time.Time{}
 	case f.Absent:
-		verdict, until = Fresh, f.expiry(min(l.TTL, l.AbsenceTTL), l.MaxAge)
+		verdict, validUntil = Fresh, f.expiry(min(l.TTL, l.AbsenceTTL), l.MaxAge)
 	default:
-		verdict, until = Fresh, f.expiry(l.TTL, l.MaxAge)
+		verdict, validUntil = Fresh, f.expiry(l.TTL, l.MaxAge)
 	}
 
 	clockSetBack := f.Now.Before(f.Fetched) // the response's age is then unknown
-	if clockSetBack || !f.Now.Before(until) {
+	if clockSetBack || !f.Now.Before(validUntil) {
 		return Fetch, time.Time{}
 	}
-	return verdict, until
+	return verdict, validUntil
 }
 
 // expiry returns the first moment at which the age of f.Fetched reaches ttl, or the age of f.Sealed exceeds maxAge.

@@ -39,15 +39,15 @@ func IsLogOf(origin string, country registry.Country) bool {
 }
 
 // IsRecent reports whether a seal is at most maxAge old.
-func IsRecent(sealed, now time.Time, maxAge time.Duration) bool { return now.Sub(sealed) <= maxAge }
+func IsRecent(sealTime, now time.Time, maxAge time.Duration) bool { return now.Sub(sealTime) <= maxAge }
 
-// EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. seen[i] is the
+// EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. checkpoints[i] is the
 // checkpoint that witness i returned, or zero if it has none. errs[i] is the error if its request failed.
 //
 // One checkpoint is enough. Witnesses are not required to publish checkpoints, so it is also enough if all of them respond that
 // they have none. If the trust file requires cosignatures, a single witness that responds without a checkpoint is enough.
-func EnoughWitnessesResponded(seen []proof.Checkpoint, errs []error, needsCosignatures bool) bool {
-	hasCheckpoint := slices.ContainsFunc(seen, func(c proof.Checkpoint) bool { return c.Size > 0 })
+func EnoughWitnessesResponded(checkpoints []proof.Checkpoint, errs []error, needsCosignatures bool) bool {
+	hasCheckpoint := slices.ContainsFunc(checkpoints, func(c proof.Checkpoint) bool { return c.Size > 0 })
 	allResponded := !slices.ContainsFunc(errs, func(err error) bool { return err != nil })
 	oneResponded := slices.Contains(errs, nil)
 	return hasCheckpoint || allResponded || oneResponded && needsCosignatures
@@ -56,9 +56,9 @@ func EnoughWitnessesResponded(seen []proof.Checkpoint, errs []error, needsCosign
 // HaveWitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. This matters if the
 // witnesses responded before the node did. A witness that was behind may have seen another branch since then, so its response
 // cannot rule out a fork.
-func HaveWitnessesCaughtUp(size int64, seen []proof.Checkpoint, errs []error) bool {
-	for i, c := range seen {
-		if errs[i] == nil && c.Size < size {
+func HaveWitnessesCaughtUp(logSize int64, checkpoints []proof.Checkpoint, errs []error) bool {
+	for i, c := range checkpoints {
+		if errs[i] == nil && c.Size < logSize {
 			return false
 		}
 	}

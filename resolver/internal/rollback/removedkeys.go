@@ -24,18 +24,18 @@ func (r RemovedKeys) IsLastStatusSignedByRemovedKey(entries []proof.Entry) bool 
 }
 
 // ApplyPolicies updates r from a sequence of policies. It adds a key when a policy removes that key, and deletes the key when a
-// policy lists it again. The "listed" argument holds the accreditation keys before the first policy.
-func (r RemovedKeys) ApplyPolicies(listed []jws.Multikey, policies []proof.Entry) error {
+// policy lists it again. keysBefore holds the accreditation keys before the first policy.
+func (r RemovedKeys) ApplyPolicies(keysBefore []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 		if err != nil {
 			return err
 		}
-		for _, k := range listed {
+		for _, k := range keysBefore {
 			r[k] = e.Time
 		}
-		listed = p.Accreditation
-		for _, k := range listed {
+		keysBefore = p.Accreditation
+		for _, k := range keysBefore {
 			delete(r, k)
 		}
 	}

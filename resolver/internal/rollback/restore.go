@@ -85,15 +85,15 @@ func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 	return []repair.Mark{*stored}
 }
 
-// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. The "abroad" argument is
+// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. markAbroad is
 // the record's mark from the last other country that hosted it, or zero.
-func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.NeededRepairs) {
+func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, markAbroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
 		// Once a passport has returned to this country, its lost move abroad cannot be repeated. Check the passport against the
 		// later mark from the other country instead.
-		if !needs.IsEmpty() && mark.IsMoveSupersededBy(abroad) {
-			needs = abroad.Check(record)
+		if !needs.IsEmpty() && mark.IsMoveSupersededBy(markAbroad) {
+			needs = markAbroad.Check(record)
 		}
 		all = cmp.Or(all, needs)
 	}

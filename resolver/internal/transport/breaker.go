@@ -25,8 +25,8 @@ const (
 
 // Breaker is the circuit breaker of one country. It also backs off single records that fail.
 //
-// Its methods take a scope, which is any comparable value that identifies the caller's configuration. A new configuration may have
-// fixed the failures, so a new scope resets the breaker.
+// Its methods take a configID, which is any comparable value that identifies the caller's configuration. That value is the
+// breaker's scope. A new configuration may have fixed the failures, so a new scope resets the breaker.
 type Breaker struct {
 	now func() time.Time
 
@@ -101,10 +101,10 @@ func (b *Breaker) IsOpen() bool {
 }
 
 // IsCountryDown reports whether a recent fetch has confirmed that the country is unreachable.
-func (b *Breaker) IsCountryDown(scope any) bool {
+func (b *Breaker) IsCountryDown(configID any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.scope == scope && b.country.continuesAt(b.probeStart())
+	return b.scope == configID && b.country.continuesAt(b.probeStart())
 }
 
 // expectsFailure reports whether the next or running probe is likely to fail. Under steady traffic, a probe follows each pause,
@@ -128,10 +128,10 @@ func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
 // Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its
 // result. When the fetch ends, the caller must call the returned function, after any call to Report. The error is a
 // *BreakerRejectionError or ctx.Err().
-func (b *Breaker) Admit(ctx context.Context, scope any, record string) (done func(), _ error) {
-	b.enterScope(scope)
+func (b *Breaker) Admit(ctx context.Context, configID any, recordID string) (done func(), _ error) {
+	b.enterScope(configID)
 	for {
-		p, isOwn, err := b.tryAdmit(record)
+		p, isOwn, err := b.tryAdmit(recordID)
 		if err != nil {
 			return nil, err
 		}
@@ -198,49 +198,49 @@ func (b *Breaker) leave(p *probe) {
 }
 
 // Report updates the breaker with the result of a fetch. It returns how long fetches of this record will be rejected.
-func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter time.Duration) {
+func (b *Breaker) Report(configID any, recordID string, failure Failure) (retryAfter time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.scope != scope {
+	if b.scope != configID {
 		return 0
 	}
 
 	now := b.now()
 	if failure.Country == nil {
 		b.close()
-	} else if len(b.unreached) < BreakerThreshold && !b.hasCounted(record, failure.Began) {
-		b.unreached = append(b.unreached, strings.Clone(record))
+	} else if len(b.unreached) < BreakerThreshold && !b.hasCounted(recordID, failure.Began) {
+		b.unreached = append(b.unreached, strings.Clone(recordID))
 	}
 	if len(b.unreached) >= BreakerThreshold {
 		b.country = b.country.prolonged(failure.Country, failure.Began, now)
 	}
 
 	if failure.Record == nil {
-		delete(b.records, record)
+		delete(b.records, recordID)
 		return 0
 	}
 	if len(b.records) >= maxFailures {
 		clear(b.records)
 	}
-	record = strings.Clone(record) // it may be a substring of a large request
-	b.records[record] = b.records[record].prolonged(failure.Record, failure.Began, now)
-	return b.retryAfter(record, now)
+	recordID = strings.Clone(recordID) // it may be a substring of a large request
+	b.records[recordID] = b.records[recordID].prolonged(failure.Record, failure.Began, now)
+	return b.retryAfter(recordID, now)
 }
 
 // ReportSuccess closes the breaker. Call it when the country has returned a valid response.
-func (b *Breaker) ReportSuccess(scope any) {
+func (b *Breaker) ReportSuccess(configID any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.scope == scope {
+	if b.scope == configID {
 		b.close()
 	}
 }
 
 // ClearRecordFailure clears a record's cached failure and its backoff.
-func (b *Breaker) ClearRecordFailure(record string) {
+func (b *Breaker) ClearRecordFailure(recordID string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	delete(b.records, record)
+	delete(b.records, recordID)
 }
 
 // The methods below require b.mu to be held.

@@ -62,16 +62,16 @@ func (c *Country) WithIdleTimeout(ctx context.Context, limit time.Duration, urls
 
 // ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
 // during the probe.
-func (c *Country) ProbeIdleTime(scope any, urls []string) (silent time.Duration, running bool) {
-	silent, running = c.Breaker.probeAge(scope)
+func (c *Country) ProbeIdleTime(configID any, nodeURLs []string) (idle time.Duration, running bool) {
+	idle, running = c.Breaker.probeAge(configID)
 	if !running {
 		return 0, false
 	}
 
-	for _, url := range urls {
-		silent = min(silent, c.Node(url).activity.IdleFor())
+	for _, url := range nodeURLs {
+		idle = min(idle, c.Node(url).activity.IdleFor())
 	}
-	return silent, true
+	return idle, true
 }
 
 // SilentProbeTimeout is how long a caller waits for a probe that is expected to fail and has received nothing. If the outage has
@@ -81,15 +81,15 @@ const SilentProbeTimeout = shortestStall + 250*time.Millisecond
 
 // WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and
 // these nodes have sent nothing meanwhile.
-func (c *Country) WithProbeTimeout(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
-	if !c.Breaker.expectsFailure(scope) {
+func (c *Country) WithProbeTimeout(ctx context.Context, configID any, nodeURLs []string) (_ context.Context, stop func()) {
+	if !c.Breaker.expectsFailure(configID) {
 		return ctx, func() {}
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	timer := time.AfterFunc(SilentProbeTimeout, func() {
 		responds := func(url string) bool { return c.Node(url).activity.IdleFor() < SilentProbeTimeout }
-		if c.Breaker.expectsFailure(scope) && !slices.ContainsFunc(urls, responds) {
+		if c.Breaker.expectsFailure(configID) && !slices.ContainsFunc(nodeURLs, responds) {
 			cancel()
 		}
 	})

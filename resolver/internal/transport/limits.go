@@ -70,8 +70,11 @@ func (l *FetchLimiter) TakeLargeResponseSlot(ctx context.Context) (release func(
 	}
 }
 
-// ReserveBulkResponse reserves memory for one bulk response. It returns false if the country's reservations have reached limit.
-func (l *FetchLimiter) ReserveBulkResponse(limit int) bool { return addWithin(&l.groups, int64(limit)) }
+// ReserveBulkResponse reserves memory for one bulk response. It returns false if the country's reservations have reached
+// maxResponses.
+func (l *FetchLimiter) ReserveBulkResponse(maxResponses int) bool {
+	return addWithin(&l.groups, int64(maxResponses))
+}
 
 // ReleaseBulkResponses releases n reservations made by ReserveBulkResponse.
 func (l *FetchLimiter) ReleaseBulkResponses(n int) { l.groups.Add(-int64(n)) }

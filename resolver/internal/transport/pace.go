@@ -26,18 +26,18 @@ type BulkRequestSizer struct {
 }
 
 // NewBulkRequestSizer returns the sizer for a new batch whose groups may have up to the given number of records.
-func NewBulkRequestSizer(largest int) BulkRequestSizer {
-	return BulkRequestSizer{Size: largest, largest: largest}
+func NewBulkRequestSizer(maxRecords int) BulkRequestSizer {
+	return BulkRequestSizer{Size: maxRecords, largest: maxRecords}
 }
 
-// Observe adjusts the size of later groups after a bulk request has ended. The first argument is the number of records that the
+// Observe adjusts the size of later groups after a bulk request has ended. deliveredRecords is the number of records that the
 // request delivered, and deliveredBefore is the value of p.Delivered when the request began.
 //
 // The concurrent groups on a slow link should together hold as many records as the link delivers in TargetGroupDuration. The
 // link's rate is measured over all groups that arrived during the request. A fast request never reduces the size, because a small
 // request's duration is mostly round-trip time.
-func (p *BulkRequestSizer) Observe(records, deliveredBefore int, took time.Duration) {
-	p.Delivered += records
+func (p *BulkRequestSizer) Observe(deliveredRecords, deliveredBefore int, took time.Duration) {
+	p.Delivered += deliveredRecords
 	meanwhile := p.Delivered - deliveredBefore
 	window := int(time.Duration(meanwhile) * TargetGroupDuration / max(took, time.Millisecond))
 	fitting := min(max(window/MaxGroupsOnSlowLink, smallestGroup), p.largest)
@@ -48,7 +48,7 @@ func (p *BulkRequestSizer) Observe(records, deliveredBefore int, took time.Durat
 	}
 
 	p.Size = fitting
-	if records > 0 { // a failed request may be the node's fault, and does not show that the link is slow
+	if deliveredRecords > 0 { // a failed request may be the node's fault, and does not show that the link is slow
 		p.Slow = true
 	}
 }

@@ -84,8 +84,8 @@ func (n *Node) IsRateLimited() bool {
 }
 
 // IsThrottled reports whether any of these nodes is serving some requests while its rate limit rejects others.
-func (c *Country) IsThrottled(urls []string) bool {
-	return slices.ContainsFunc(urls, func(url string) bool {
+func (c *Country) IsThrottled(nodeURLs []string) bool {
+	return slices.ContainsFunc(nodeURLs, func(url string) bool {
 		n := c.Node(url)
 		return n.IsRateLimited() && n.hasJustResponded()
 	})
@@ -119,8 +119,8 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 // AwaitFailover reports whether a fetch may move on from its first node, and make another attempt at n. If both nodes are
 // rate-limited, the attempt is treated as a retry, so AwaitFailover waits for n's Retry-After and a retry token. Only ctx's
 // deadline bounds that wait.
-func (n *Node) AwaitFailover(ctx context.Context, first *Node) bool {
-	if !hasRetryBudget(ctx) || !first.IsRateLimited() || !n.IsRateLimited() {
+func (n *Node) AwaitFailover(ctx context.Context, firstNode *Node) bool {
+	if !hasRetryBudget(ctx) || !firstNode.IsRateLimited() || !n.IsRateLimited() {
 		return true
 	}
 	return n.awaitRetry(ctx, n.lastRefusal())

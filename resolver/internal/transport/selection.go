@@ -20,10 +20,10 @@ const (
 // AttemptFunc does the caller's work at urls[node]. It must return soon after ctx ends. Attempts at different nodes can overlap.
 type AttemptFunc func(ctx context.Context, node int) AttemptOutcome
 
-// TryNodes tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the next
-// attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally, or -1. It waits for
-// all attempts to end.
-func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attempt AttemptFunc) (winner int) {
+// TryNodes tries the nodes in turn, starting at urls[firstIndex]. If an attempt is slow and the hedging budget allows it, the
+// next attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally, or -1. It
+// waits for all attempts to end.
+func (c *Country) TryNodes(ctx context.Context, urls []string, firstIndex int, attempt AttemptFunc) (winnerIndex int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
 	mayHedge := func(slow int) bool { return hedges.take(c.hangs(urls, slow, began)) }
@@ -32,7 +32,7 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attemp
 	try := func(ctx context.Context, i int, _ func()) bool {
 		// The nodes before this one were slow or have failed. Let later calls start here, so that even callers with short
 		// deadlines get past several unresponsive nodes over time.
-		if i != first {
+		if i != firstIndex {
 			c.prefer(urls[i])
 		}
 
@@ -43,13 +43,13 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attemp
 		return outcomes[i] != Failed
 	}
 
-	winner = stall.HedgeIfAllowed(ctx, len(urls), first, try, mayHedge)
-	wonByChance := winner >= 0 && c.Node(urls[first]).isSlow(Ordinary) // among slow nodes, a hedge often wins
-	hedges.settle(winner == first || wonByChance)
-	if winner >= 0 && outcomes[winner] == Succeeded {
-		c.prefer(urls[winner])
+	winnerIndex = stall.HedgeIfAllowed(ctx, len(urls), firstIndex, try, mayHedge)
+	wonByChance := winnerIndex >= 0 && c.Node(urls[firstIndex]).isSlow(Ordinary) // among slow nodes, a hedge often wins
+	hedges.settle(winnerIndex == firstIndex || wonByChance)
+	if winnerIndex >= 0 && outcomes[winnerIndex] == Succeeded {
+		c.prefer(urls[winnerIndex])
 	}
-	return winner
+	return winnerIndex
 }
 
 // hangsAfter is how long a node must be unresponsive to be considered failed, even if no other node is known to be faster.
@@ -80,8 +80,8 @@ func (c *Country) PreferredNode(urls []string) int {
 	return c.leastLimited(urls, preferred)
 }
 
-// SkipNode makes later calls start at the node after urls[i].
-func (c *Country) SkipNode(urls []string, i int) { c.prefer(urls[(i+1)%len(urls)]) }
+// SkipNode makes later calls start at the node after urls[nodeIndex].
+func (c *Country) SkipNode(urls []string, nodeIndex int) { c.prefer(urls[(nodeIndex+1)%len(urls)]) }
 
 func (c *Country) prefer(url string) {
 	c.mu.Lock()

@@ -149,29 +149,29 @@ func (f Facts) present() Facts {
 //
 // If the record is not active, only the change of status is reported. The other facts are kept unless the record is erased, so
 // that a record that comes back is compared with its earlier content.
-func Compare(was, now Facts) (changes []Change, keep Facts) {
-	keep = maps.Clone(now)
-	if was == nil {
-		return nil, keep
+func Compare(previous, current Facts) (changes []Change, toStore Facts) {
+	toStore = maps.Clone(current)
+	if previous == nil {
+		return nil, toStore
 	}
 
-	status := now.Status()
+	status := current.Status()
 	erased := status == string(registry.Erased) || status == string(registry.Gone)
 	mayReturn := status != string(registry.Active) && !erased
 
-	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now))
+	names := slices.AppendSeq(slices.Collect(maps.Keys(previous)), maps.Keys(current))
 	slices.Sort(names)
 	for _, fact := range slices.Compact(names) {
-		before := was[fact]
-		after := now[fact]
+		before := previous[fact]
+		after := current[fact]
 		hiddenByOutage := after == unknown && before != ""
 		awayForNow := after == "" && mayReturn && fact != "moving-to"
 		goneWithRecord := after == "" && status != string(registry.Active)
 		switch {
 		case hiddenByOutage, awayForNow:
-			keep[fact] = before
+			toStore[fact] = before
 		case after == unknown: // a new strand: its endpoint is reported once it is known
-			delete(keep, fact)
+			delete(toStore, fact)
 		case before == after, before == unknown, goneWithRecord: // nothing to report
 		default:
 			what, name, _ := strings.Cut(fact, " ")
@@ -182,5 +182,5 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 	if len(changes) > 1 { // drop the "operation" change, since the other changes describe it
 		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.What == "operation" })
 	}
-	return changes, keep
+	return changes, toStore
 }

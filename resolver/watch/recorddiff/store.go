@@ -102,7 +102,7 @@ type Observation struct {
 // Update compares new results with the stored ones, and runs the callback for each. The callback gets the result's index, a flag
 // for an identifier's first result, and the changes. The results are stored only after all those calls have succeeded. After a
 // crash, a change may therefore be reported twice, but is never lost.
-func (s *Store) Update(answers []Observation, tell func(i int, first bool, changes []Change) error) error {
+func (s *Store) Update(observations []Observation, report func(i int, isFirst bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {
 		return err
@@ -111,15 +111,15 @@ func (s *Store) Update(answers []Observation, tell func(i int, first bool, chang
 
 	b := tx.Bucket(bucket)
 	written := false
-	for i, seen := range answers {
+	for i, seen := range observations {
 		was, err := read(tx, seen.ID)
 		if err != nil {
 			return err
 		}
 
 		changes, keep := seen.since(was)
-		first := was == nil && seen.Shared == nil
-		if err := tell(i, first, changes); err != nil {
+		isFirst := was == nil && seen.Shared == nil
+		if err := report(i, isFirst, changes); err != nil {
 			return err
 		}
 

@@ -34,11 +34,11 @@ func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Cost
 	return n.MeasureCost(count, func() error { return n.SubmitAll(count, operation) })
 }
 
-// MeasureCost runs the load function, which makes count writes. It waits for the resulting compactions, and returns the total cost.
+// MeasureCost runs sendWrites, which makes writeCount writes. It waits for the resulting compactions, and returns the total cost.
 //
 // Bytes are counted at write system calls, because the kernel's count of written pages overstates Bolt's small rewrites. Bytes
 // that went neither to the state's files nor to this client are attributed to the Raft log.
-func (n *Node) MeasureCost(count int, load func() error) (Cost, error) {
+func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (Cost, error) {
 	before, err := n.Usage()
 	if err != nil {
 		return Cost{}, err
@@ -47,7 +47,7 @@ func (n *Node) MeasureCost(count int, load func() error) (Cost, error) {
 	began := time.Now()
 	n.received.Store(0)
 	var machine reference
-	tableBytes, ended, err := n.watchTables(load, machine.sample)
+	tableBytes, ended, err := n.watchTables(sendWrites, machine.sample)
 	if err != nil {
 		return Cost{}, err
 	}
@@ -57,14 +57,14 @@ func (n *Node) MeasureCost(count int, load func() error) (Cost, error) {
 		return Cost{}, err
 	}
 	c := Cost{
-		Writes:       count,
+		Writes:       writeCount,
 		Elapsed:      ended.Sub(began),
 		CPUTime:      after.CPUTime - before.CPUTime,
 		RaftLogBytes: after.Written - before.Written - tableBytes - n.received.Load(),
 		TableBytes:   tableBytes,
 		Reference:    machine,
 	}
-	log.Printf("    %d writes in %.1f s; each %.0f µs, %.0f bytes to the Raft log and %.0f to tables", count, c.Elapsed.Seconds(),
+	log.Printf("    %d writes in %.1f s; each %.0f µs, %.0f bytes to the Raft log and %.0f to tables", writeCount, c.Elapsed.Seconds(),
 		c.PerWrite(c.CPUTime.Microseconds()), c.PerWrite(c.RaftLogBytes), c.PerWrite(c.TableBytes))
 	return c, nil
 }

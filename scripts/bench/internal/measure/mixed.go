@@ -30,8 +30,8 @@ type MixedLoadResult struct {
 
 // MeasureMixedLoad sends create operations and random lookups concurrently, at the rates MixedWritesPerSecond and
 // MixedLookupsPerSecond. The new passports have the same country and provider as the given population.
-func (n *Node) MeasureMixedLoad(like *population.Population, duration time.Duration) (MixedLoadResult, error) {
-	people, err := population.New(like.Country, like.Provider, int(MixedWritesPerSecond*duration.Seconds()))
+func (n *Node) MeasureMixedLoad(template *population.Population, duration time.Duration) (MixedLoadResult, error) {
+	people, err := population.New(template.Country, template.Provider, int(MixedWritesPerSecond*duration.Seconds()))
 	if err != nil {
 		return MixedLoadResult{}, err
 	}

@@ -47,7 +47,7 @@ func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	return n
 }
 
-func (n *Node) Path(name string) string { return filepath.Join(n.dir, name) }
+func (n *Node) Path(fileName string) string { return filepath.Join(n.dir, fileName) }
 
 // URL returns the node's address, which changes with each Start.
 func (n *Node) URL() string { return n.url }

@@ -4,13 +4,13 @@ import "log"
 
 const maxSeries = 5
 
-// RepeatUntilCostIsSteady calls the series function until its cost stops rising, and returns the last cost. It checks written
+// RepeatUntilCostIsSteady calls measureSeries until its cost stops rising, and returns the last cost. It checks written
 // bytes as well as CPU time, because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance,
 // because compactions are few and large.
-func RepeatUntilCostIsSteady(series func() (Cost, error)) (Cost, error) {
+func RepeatUntilCostIsSteady(measureSeries func() (Cost, error)) (Cost, error) {
 	var previous Cost
 	for range maxSeries {
-		c, err := series()
+		c, err := measureSeries()
 		if err != nil {
 			return Cost{}, err
 		}

@@ -48,8 +48,8 @@ const (
 )
 
 // New returns a population of new passports. A registry accepts their create operations for the next ten minutes.
-func New(country registry.Country, provider registry.ID, size int) (*Population, error) {
-	p := &Population{Country: country, Provider: provider, Created: time.Now().Unix(), Size: size}
+func New(country registry.Country, provider registry.ID, passportCount int) (*Population, error) {
+	p := &Population{Country: country, Provider: provider, Created: time.Now().Unix(), Size: passportCount}
 	_, _ = cryptorand.Read(p.Seed[:]) // never fails
 	return p, p.deriveKeys()
 }

@@ -33,9 +33,9 @@ func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
 
 // Overview requests the cluster status from the local node that uses the given data directory. The node may get the status from
 // the leader.
-func Overview(ctx context.Context, data string) (wire.Overview, error) {
+func Overview(ctx context.Context, dataDir string) (wire.Overview, error) {
 	var o wire.Overview
-	return o, admin(data).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
+	return o, admin(dataDir).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
 }
 
 // AddMember adds the given node to the cluster. n must already be a member.

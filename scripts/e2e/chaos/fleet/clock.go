@@ -17,9 +17,9 @@ func (n *Node) clockFile() string { return n.fleet.site.Path(n.Name + ".clock") 
 
 // SetClockOffset offsets the node's wall clock. A positive offset sets it forward, a negative one sets it back, and 0 restores
 // the correct time. The offset survives restarts.
-func (n *Node) SetClockOffset(by time.Duration) error {
+func (n *Node) SetClockOffset(offset time.Duration) error {
 	next := n.clockFile() + ".new"
-	err := os.WriteFile(next, fmt.Appendf(nil, "%.3f\n", by.Seconds()), 0o600)
+	err := os.WriteFile(next, fmt.Appendf(nil, "%.3f\n", offset.Seconds()), 0o600)
 	return errors.Join(err, os.Rename(next, n.clockFile())) // so the node never reads half a file
 }
 

@@ -17,8 +17,8 @@ import (
 func (n *Node) savedDir() string { return filepath.Join(n.dir, "kept") }
 
 // CopyData kills the node and copies its data into a new directory. The caller has to start the node again.
-func (n *Node) CopyData(to string) error {
-	return n.whileStopped(func() error { return copyData(n.DataDir(), to) })
+func (n *Node) CopyData(destDir string) error {
+	return n.whileStopped(func() error { return copyData(n.DataDir(), destDir) })
 }
 
 // SaveDataForRollback kills the node and saves a copy of its data for RollBackData. The caller has to start the node again.
@@ -98,38 +98,38 @@ func (e ExitResult) String() string {
 
 // RunOnForeignData kills the node and runs it on a data directory that is not its own, until it exits, becomes ready, or ctx is
 // done. The caller has to start the node again.
-func (n *Node) RunOnForeignData(ctx context.Context, data string) (end ExitResult, err error) {
+func (n *Node) RunOnForeignData(ctx context.Context, dataDir string) (exit ExitResult, err error) {
 	err = n.whileStopped(func() (err error) {
-		end, err = n.runUnready(ctx, data)
+		exit, err = n.runUnready(ctx, dataDir)
 		return err
 	})
-	return end, err
+	return exit, err
 }
 
 // RunOnSwappedData kills two nodes and runs each on the other's data, as RunOnForeignData does. The caller has to start both
 // again.
-func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (ofA, ofB ExitResult, err error) {
+func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (exitA, exitB ExitResult, err error) {
 	err = a.whileStopped(func() error {
 		return b.whileStopped(func() error {
 			other := make(chan error, 1)
 			go func() {
 				var err error
-				ofB, err = b.runUnready(ctx, a.DataDir())
+				exitB, err = b.runUnready(ctx, a.DataDir())
 				other <- err
 			}()
 			var err error
-			ofA, err = a.runUnready(ctx, b.DataDir())
+			exitA, err = a.runUnready(ctx, b.DataDir())
 			return errors.Join(err, <-other)
 		})
 	})
-	return ofA, ofB, err
+	return exitA, exitB, err
 }
 
 // RunClone runs a second process with the node's name, on a copy of its data and at a spare address, until that process exits or
 // ctx is done. The original node keeps running.
-func (n *Node) RunClone(ctx context.Context, data string) (ExitResult, error) {
+func (n *Node) RunClone(ctx context.Context, copiedDataDir string) (ExitResult, error) {
 	peer, http := n.fleet.wires.Addresses(spareHost)
-	return n.runOnce(ctx, spareHost, "DCANN_DATA="+data, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
+	return n.runOnce(ctx, spareHost, "DCANN_DATA="+copiedDataDir, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
 }
 
 // runUnready runs a stopped node on a data directory that is not its own, until it exits, becomes ready, or ctx is done.

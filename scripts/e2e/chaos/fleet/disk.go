@@ -213,7 +213,7 @@ func (d *disk) free() error {
 }
 
 // FillDisk allocates disk space until only the given number of bytes is free. UnfillDisk releases the space.
-func (n *Node) FillDisk(left int64) error { return n.disk.fill(left) }
+func (n *Node) FillDisk(bytesLeftFree int64) error { return n.disk.fill(bytesLeftFree) }
 
 func (n *Node) UnfillDisk() error { return n.disk.free() }
 

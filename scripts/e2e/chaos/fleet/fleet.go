@@ -133,8 +133,8 @@ func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
 }
 
 // RunClusterCommand runs "dcann cluster" with the given subcommand against n's admin socket.
-func (f *Fleet) RunClusterCommand(ctx context.Context, n *Node, what string, args ...string) (string, error) {
-	return f.Command(ctx, append([]string{"cluster", what, "--admin", n.admin()}, args...)...)
+func (f *Fleet) RunClusterCommand(ctx context.Context, n *Node, subcommand string, args ...string) (string, error) {
+	return f.Command(ctx, append([]string{"cluster", subcommand, "--admin", n.admin()}, args...)...)
 }
 
 // CutLink drops all packets in one direction between two nodes, until RestoreLink is called. It needs Config.Namespaces.

@@ -28,7 +28,7 @@ func (n *Node) FailDiskWrites() error {
 
 // SetFileDescriptorsExhausted sets the running process's file descriptor limit to 0, so that it cannot open files or connections.
 // Passing false lifts the limit.
-func (n *Node) SetFileDescriptorsExhausted(starve bool) error {
+func (n *Node) SetFileDescriptorsExhausted(exhausted bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {
@@ -39,7 +39,7 @@ func (n *Node) SetFileDescriptorsExhausted(starve bool) error {
 	err := descriptorLimit(n.process.Pid(), nil, &limit)
 	if err == nil {
 		limit.Cur = limit.Max
-		if starve {
+		if exhausted {
 			limit.Cur = 0
 		}
 		err = descriptorLimit(n.process.Pid(), &limit, nil)

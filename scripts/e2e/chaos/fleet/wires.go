@@ -146,11 +146,11 @@ func run(name string, args ...string) (string, error) {
 	return proc.ExecOutput(context.Background(), exec.Command(name, args...))
 }
 
-// NewNetwork returns a network for the given number of nodes, which lasts until the test ends. If netns is set, it uses network
-// namespaces, which need root. Otherwise it uses loopback.
-func NewNetwork(s *sitetest.Site, nodes int, netns bool) Network {
-	if netns {
-		return newNamespaces(s.T, nodes)
+// NewNetwork returns a network for the given number of nodes, which lasts until the test ends. If useNamespaces is set, it uses
+// network namespaces, which need root. Otherwise it uses loopback.
+func NewNetwork(s *sitetest.Site, nodeCount int, useNamespaces bool) Network {
+	if useNamespaces {
+		return newNamespaces(s.T, nodeCount)
 	}
-	return newLoopback(s, nodes)
+	return newLoopback(s, nodeCount)
 }

@@ -22,10 +22,10 @@ const auditors = 16
 // CheckAcknowledgedWrites runs after all faults are repaired. It checks that every node holds every acknowledged operation, and
 // reports missing ones to Config.Violation. It also makes a final linearizable read of each passport at each node, and appends
 // the read to the passport's history for history.Check. It returns an error if a node does not respond.
-func (l *Load) CheckAcknowledgedWrites(ctx context.Context, subjects []*history.PassportHistory) error {
+func (l *Load) CheckAcknowledgedWrites(ctx context.Context, histories []*history.PassportHistory) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
-	for _, s := range subjects {
+	for _, s := range histories {
 		if working.Err() != nil {
 			break
 		}

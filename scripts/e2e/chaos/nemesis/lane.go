@@ -122,10 +122,10 @@ func (n *Nemesis) InjectedCounts() map[Kind]int {
 
 // SetMaxFaultsPerKind limits how many times each kind of fault is injected. Once a kind reaches the limit, it stops competing
 // with the other kinds for nodes.
-func (n *Nemesis) SetMaxFaultsPerKind(times int) {
+func (n *Nemesis) SetMaxFaultsPerKind(maxFaults int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.goal = times
+	n.goal = maxFaults
 }
 
 func (n *Nemesis) finished(kind Kind) bool {
