@@ -21,7 +21,7 @@ func mldsaCosigner(name string) (federation.Cosigner, note.Signer) {
 	return cosigner, rogue.Must(formats.NewSignerForCosignatureV1(private))
 }
 
-func TestCosignersWithMLDSAKeys(t *testing.T) {
+func TestCosignerCanUseMLDSAKey(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de", "ee")

@@ -29,7 +29,7 @@ func productionProposal(fx *fixture, codes ...registry.Country) *board.Proposal 
 	return p
 }
 
-func TestProposalValidation(t *testing.T) {
+func TestInvalidProposalIsRejected(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	type proposal = *board.Proposal
@@ -86,7 +86,7 @@ func TestProposalValidation(t *testing.T) {
 }
 
 // The quorum for fr is two witnesses and the auditor. Neither fr itself nor the suspended pl counts as a witness.
-func TestWitnessEligibilityForCountryQuorum(t *testing.T) {
+func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de", "ee", "it", "pl")

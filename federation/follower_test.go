@@ -143,7 +143,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	}
 }
 
-func TestKeyRotationByBoardAfterCompromise(t *testing.T) {
+func TestBoardCanReplaceStolenKeys(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 
@@ -237,7 +237,7 @@ func TestBoardRenewsExpiredZone(t *testing.T) {
 	fx.must(fx.refresh())
 }
 
-func TestKeeperAfterRestoreFromBackup(t *testing.T) {
+func TestRestoredKeeperSignsUnlessZoneVersionWasLost(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	restore := fx.backup()
@@ -377,7 +377,7 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 	})
 }
 
-func TestOSErrorDoesNotAdviseDeletingLocalZone(t *testing.T) {
+func TestOSErrorIsNotReportedAsDamagedZone(t *testing.T) {
 	fx := newFixture(t)
 	fx.must(fx.refresh())
 	testkit.ExpectOpenFileLimitError(t, fx.follower.Load)

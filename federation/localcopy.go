@@ -67,7 +67,7 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 			Kind: registry.Invalid,
 			Detail: fmt.Sprintf("the copy of the zone in %s is damaged, or does not match the pinned root: %v: "+
 				"move it away to begin again", f.config.Dir, err),
-			Cause: cause.FileDamaged.MoreSpecific(cause.Of(err)),
+			Cause: cause.FileDamaged.PickMoreSpecific(cause.Of(err)),
 		}
 	}
 	return do(lockErr)

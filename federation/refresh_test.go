@@ -26,7 +26,7 @@ import (
 
 // Static file hosts often respond to a request for a missing file with something other than 404. Errors must never contain the
 // URL's password.
-func TestRefreshFromStaticFileHosts(t *testing.T) {
+func TestRefreshHandlesQuirksOfStaticHosts(t *testing.T) {
 	t.Parallel()
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
 	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
@@ -167,7 +167,7 @@ func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 }
 
 // TUF 5.3.10: the root expires after a year. The follower must then request the next root, and no other file.
-func TestExpiredRootStopsRefreshBeforeTimestampFetch(t *testing.T) {
+func TestRefreshFailsEarlyIfRootHasExpired(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.now = fx.now.AddDate(0, 0, 366)
@@ -223,7 +223,7 @@ func TestTargetLongerThanSignedLengthIsRefused(t *testing.T) {
 }
 
 // TUF 5.3.3: reaching the limit on new roots stops the fetch without an error.
-func TestRootChainFetchResumesAfterReachingLimit(t *testing.T) {
+func TestLongChainOfRootsIsFetchedInBatches(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for version := int64(2); version <= 4; version++ {

@@ -219,7 +219,7 @@ func TestCustomTrustFileAddsToZoneRequirements(t *testing.T) {
 	fx.must(resolveWithTrustFile(newCountry("xa").Logs[0].Key))
 }
 
-func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
+func TestRestoredRegistryIsTrustedAfterZoneIsUpdated(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
@@ -255,7 +255,7 @@ func (fx *fixture) publishAndRefresh(edit func(*federation.Country)) {
 	fx.must(fx.follower.Refresh(fx.Context()))
 }
 
-func TestResolverCacheInvalidationAfterZoneChange(t *testing.T) {
+func TestCacheIsInvalidatedWhenZoneRemovesKey(t *testing.T) {
 	t.Parallel()
 	other := newCountry("xb").Accreditation
 	cases := map[string]struct {

@@ -43,7 +43,7 @@ func TestRefreshGivesUpOnUnresponsiveSource(t *testing.T) {
 	})
 }
 
-func TestFollowerBacksOffOnlyFromRateLimitingSource(t *testing.T) {
+func TestFollowerBacksOffOnlyAfter429(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for status, want := range map[int]int64{http.StatusTooManyRequests: 3, http.StatusBadGateway: 12} {

@@ -149,7 +149,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	}))
 
 	mux.Handle("POST "+wire.PathJoin, adminJSON(n, func(ctx context.Context, s *session, q wire.Join) (any, error) {
-		return nil, s.cluster.Join(ctx, peerrpc.Peer{Name: q.Name, Address: q.Address}, q.Replica)
+		return nil, s.cluster.AddMember(ctx, peerrpc.Peer{Name: q.Name, Address: q.Address}, q.Replica)
 	}))
 	mux.Handle("POST "+wire.PathRemove, adminJSON(n, func(ctx context.Context, s *session, q wire.Remove) (any, error) {
 		return nil, s.cluster.Remove(ctx, q.Name)

@@ -195,9 +195,9 @@ func TestWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 
 // A session can end although admin clients have stalled. One client has stopped reading a backup, and another never sends the
 // rest of its request.
-func TestStalledAdminClientDoesNotDelayEndOfNodeSession(t *testing.T) {
+func TestSessionCanEndDespiteStalledAdminClient(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		n, s := new(Node), new(session)
 		s.ended, s.end = context.WithCancel(t.Context())
 		n.current.Store(s)
@@ -248,7 +248,7 @@ func TestStalledAdminClientDoesNotDelayEndOfNodeSession(t *testing.T) {
 
 func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ended := make(chan error, 1)
 		n, s := new(Node), &session{ended: t.Context()}
 		n.current.Store(s)

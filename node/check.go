@@ -35,7 +35,7 @@ func (c Config) CheckFiles() (problems []error) {
 		collect(newFollower(c, nil))
 	}
 	if c.clustered() {
-		collect(nil, peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.CheckFiles())
+		collect(nil, peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.CheckCertificateFiles())
 	}
 	collect(c.clientTLS())
 	return problems

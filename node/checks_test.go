@@ -42,7 +42,7 @@ func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 
 // A member's failing check appears on the home page, in /readyz and in the metrics, and exactly once in "dcann cluster status".
 // Only that command reveals a witness's address.
-func TestReportingOfFailedNodeHealthCheck(t *testing.T) {
+func TestFailedHealthCheckIsReportedEverywhere(t *testing.T) {
 	t.Parallel()
 	witnesses, host := brokenWitness(t, http.StatusNotFound)
 	policy, _ := signedPolicy(t, "xa")
@@ -109,7 +109,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 }
 
 // "dcann cluster status --check" tolerates the "no witness" warning, so the overview must identify that warning.
-func TestClusterOverviewHasMissingWitnessWarningField(t *testing.T) {
+func TestOverviewIdentifiesWarningAboutAbsentWitness(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})
 	w := httptest.NewRecorder()

@@ -251,7 +251,7 @@ func (c Config) Validate() error {
 	if c.Data == "" {
 		return invalid("the setting 'data' is empty: expected the directory to keep the registry in")
 	}
-	if !peerrpc.IsValidName(c.Name) {
+	if !peerrpc.IsValidNodeName(c.Name) {
 		return invalid("invalid node name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit",
 			c.Name)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // Validate accepts good settings. For a bad one, its message names the setting or value and what is expected.
-func TestConfigValidate(t *testing.T) {
+func TestConfigErrorIdentifiesInvalidSetting(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string

@@ -11,7 +11,7 @@ import (
 
 // countMetrics reports the numbers of passports, organisations and applications. Each metric is omitted until the node has
 // finished counting, because a partial count would look like a loss of records.
-func countMetrics(out metric.Scrape, counts state.RecordCounts) {
+func countMetrics(out metric.SampleWriter, counts state.RecordCounts) {
 	for status, n := range counts.Passports {
 		out.Gauge("dcann_passports", "Passports by status: active, deactivated, erased, or moved to another country.",
 			float64(n), "status", string(status))

@@ -13,10 +13,10 @@ import (
 
 // The record count metrics appear only after the records have first been counted. The clock is frozen under synctest, so the
 // count's age is exact.
-func TestRecordCountMetrics(t *testing.T) {
+func TestMetricsIncludeNumberOfRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		samples := func(counts state.RecordCounts) map[string]float64 {
-			return samplesOf(t, func(out metric.Scrape) { countMetrics(out, counts) })
+			return samplesOf(t, func(out metric.SampleWriter) { countMetrics(out, counts) })
 		}
 		if got := samples(state.RecordCounts{}); len(got) > 0 {
 			t.Errorf("before anything is counted, there are samples: %v", got)

@@ -21,7 +21,7 @@ func checkData(data string) (exists bool, err error) {
 	if err := checkResetFinished(data); err != nil {
 		return false, err
 	}
-	if startup.RestoreInterrupted(data) {
+	if startup.WasRestoreInterrupted(data) {
 		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
 	}
 

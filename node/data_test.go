@@ -94,7 +94,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 }
 
 // A node is not ready until its registry has a policy, because it would reject all requests.
-func TestNotReadyWithoutPolicy(t *testing.T) {
+func TestNodeIsNotReadyWithoutPolicy(t *testing.T) {
 	t.Parallel()
 	n, err := openNode(t, Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20})
 	if err != nil {

@@ -35,7 +35,7 @@ func (r *running) explore(t *testing.T, route, want string) (status int, page st
 
 // The explorer's pages work on a --dev node of the country xz with one passport. scripts/e2e/browser covers root zones, witnesses
 // and organisations.
-func TestExplorerOfANodeWithoutAZone(t *testing.T) {
+func TestExplorerWorksWithoutRootZone(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, nil)
 	op, absent := newPassport(t), newPassport(t).ID

@@ -13,7 +13,7 @@ import (
 
 // There is a warning if the loss of one machine would leave no healthy majority of voters. An empty expected text means no
 // warning.
-func TestSinglePointOfFailureAmongVoters(t *testing.T) {
+func TestWarningAppearsIfQuorumDependsOnOneMachine(t *testing.T) {
 	t.Parallel()
 	// Each word is one member's host. The members are named n1, n2 and so on. "!" marks an unhealthy member, and "+" a replica.
 	for members, want := range map[string]string{
@@ -65,7 +65,7 @@ func (h readyHosts) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // There is a warning if the loss of one machine would leave no ready endpoint. Only 10.0.0.1 and 10.0.0.2 are ready.
-func TestSinglePointOfFailureAmongEndpoints(t *testing.T) {
+func TestWarningAppearsIfEndpointsDependOnOneMachine(t *testing.T) {
 	t.Parallel()
 	for urls, want := range map[string]string{
 		"https://10.0.0.1 https://10.0.0.2/ https://10.0.0.3": "",

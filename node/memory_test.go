@@ -15,7 +15,7 @@ func limitedTo(cgroupMiB int64) Config {
 }
 
 // The budgets shrink with the memory limit, down to fixed minima. An explicit cache size is kept whatever the limit.
-func TestMemoryBudgets(t *testing.T) {
+func TestBudgetsShrinkWithMemoryLimit(t *testing.T) {
 	// The fields are the bytes for the block cache, a memtable, the response cache and requests, and the number of connections.
 	defaults := memoryBudgets{128 << 20, 16 << 20, 128 << 20, 192 << 20, 4096}
 	ownCache := limitedTo(384)
@@ -56,7 +56,7 @@ func TestRecommendedMemoryLimitIsSufficient(t *testing.T) {
 func TestLargestRequestFitsSmallestMemoryBudget(t *testing.T) {
 	const step = 64 << 10
 	total := limitedTo(16).memoryBudgets().requests
-	budget := &limit.Budget{Total: total, Share: total, MaxSmall: step, Refuse: func(kind registry.Kind) error { return kind }}
+	budget := &limit.ResourceBudget{Total: total, Share: total, MaxSmall: step, Refuse: func(kind registry.Kind) error { return kind }}
 
 	body := limit.Reservation{Budget: budget}
 	for size := step; size <= 2*wire.MaxAttached+step; size += step {

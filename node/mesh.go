@@ -134,7 +134,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Handl
 			Handler: mux, ReadHeaderTimeout: callHeaderTimeout, IdleTimeout: callIdleTimeout, MaxHeaderBytes: callMaxHeaderBytes,
 			ErrorLog: slog.NewLogLogger(m.log.Handler(), slog.LevelDebug),
 			ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-				return context.WithValue(ctx, peerName{}, peer.NameOf(c))
+				return context.WithValue(ctx, peerName{}, peer.RemoteNodeName(c))
 			},
 		},
 	}
@@ -250,7 +250,7 @@ func (l *meshLinks) Probe(ctx context.Context, name, address, method string, req
 	return post(ctx, client, name, method, request)
 }
 
-// Interrupt implements peerrpc.Interrupter.
+// Interrupt implements peerrpc.RaftReceiveInterrupter.
 func (l *meshLinks) Interrupt() {
 	if l.raft != nil {
 		l.raft.interrupt()
@@ -279,7 +279,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
+	c := &acceptedConn{Conn: conn, layer: l, from: peer.RemoteNodeName(conn)}
 
 	// Any of these connections may carry a snapshot. The error can be ignored: if this timeout is not set, a snapshot transfer
 	// still works, but gives up sooner during a network outage.

@@ -26,12 +26,12 @@ import (
 type testAuthority struct {
 	t         *testing.T
 	dir       string
-	authority *peer.Authority
+	authority *peer.CertificateAuthority
 }
 
 func newTestAuthority(t *testing.T) testAuthority {
 	t.Helper()
-	authority, err := peer.NewAuthority("test", time.Now())
+	authority, err := peer.NewCertificateAuthority("test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func (h testAuthority) issue(name string) (cert, key, ca string) {
 		h.t.Fatal(err)
 	}
 
-	certPEM, keyPEM, err := h.authority.Issue(name, nil, time.Now(), time.Hour)
+	certPEM, keyPEM, err := h.authority.IssueCertificate(name, nil, time.Now(), time.Hour)
 	if err != nil {
 		h.t.Fatal(err)
 	}

@@ -20,14 +20,14 @@ import (
 // registerMetrics adds the metrics of the node and of the process to those of package lookup.
 func (n *Node) registerMetrics(s *session) {
 	s.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	s.metrics.MustRegister(metric.CollectorFunc(func(out metric.Scrape) { n.collect(out, s) }))
+	s.metrics.MustRegister(metric.CollectorFunc(func(out metric.SampleWriter) { n.collect(out, s) }))
 	if n.zone != nil {
 		s.metrics.MustRegister(zonewatch.Metrics(n.zone.Follower))
 	}
-	s.metrics.MustRegister(readiness.Metrics("dcann_node_ready", func() readiness.List { return n.checks(s) }))
+	s.metrics.MustRegister(readiness.NewMetricsCollector("dcann_node_ready", func() readiness.List { return n.checks(s) }))
 }
 
-func (n *Node) collect(out metric.Scrape, s *session) {
+func (n *Node) collect(out metric.SampleWriter, s *session) {
 	status := s.cluster.Status()
 	n.healthMetrics(out, s, status)
 	n.connectionMetrics(out)
@@ -44,11 +44,11 @@ func (n *Node) collect(out metric.Scrape, s *session) {
 	}
 }
 
-func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Status) {
+func (n *Node) healthMetrics(out metric.SampleWriter, s *session, status cluster.Status) {
 	out.Gauge("dcann_build_info", "1, with the release that runs.", 1, "version", n.version)
 	out.Gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
 		metric.BoolToFloat(s.cluster.SplitBrainWarning() != ""))
-	out.Gauge("dcann_left_behind", "1 on the leader of the old side of a split.", metric.BoolToFloat(s.cluster.LeftBehind()))
+	out.Gauge("dcann_left_behind", "1 on the leader of the old side of a split.", metric.BoolToFloat(s.cluster.WasDroppedByRecovery()))
 	out.Counter("dcann_raft_bad_signatures_total", "Committed commands whose signature this node could not verify.",
 		n.badSignatures.Load())
 	out.Counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", n.installed.Load())
@@ -92,7 +92,7 @@ func abilityGrades(faults []wire.HealthFault) map[wire.Ability]float64 {
 }
 
 // memberMetrics reports the leader's view of each member. A member that has never responded has no clock offset or lag metric.
-func memberMetrics(out metric.Scrape, members []wire.NodeStatus) {
+func memberMetrics(out metric.SampleWriter, members []wire.NodeStatus) {
 	for _, m := range members {
 		out.Gauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is healthy.",
 			metric.BoolToFloat(m.Healthy), "member", m.Name)
@@ -110,7 +110,7 @@ func memberMetrics(out metric.Scrape, members []wire.NodeStatus) {
 	}
 }
 
-func (n *Node) connectionMetrics(out metric.Scrape) {
+func (n *Node) connectionMetrics(out metric.SampleWriter) {
 	open, evicted, refused := n.public.Listener().ConnectionCounts()
 	out.Gauge("dcann_http_connections", "Connections to the public address.", float64(open))
 	for which, closed := range map[string]uint64{"waiting": evicted, "new": refused} {
@@ -142,7 +142,7 @@ func (n *Node) connectionMetrics(out metric.Scrape) {
 	}
 }
 
-func raftMetrics(out metric.Scrape, status cluster.Status) {
+func raftMetrics(out metric.SampleWriter, status cluster.Status) {
 	out.Gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", metric.BoolToFloat(status.Role == "leader"))
 	out.Gauge("dcann_raft_leader_known", "1 if this node knows who leads.", metric.BoolToFloat(status.Leader != ""))
 	out.Counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term.", status.LeaderChanges)
@@ -186,7 +186,7 @@ func raftMetrics(out metric.Scrape, status cluster.Status) {
 // higher one. The result is then 0.
 func behind(index, target uint64) float64 { return float64(target - min(index, target)) }
 
-func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status) {
+func (n *Node) scrubMetrics(out metric.SampleWriter, s *session, status cluster.Status) {
 	_, _, deadline := n.config.scrubTimes()
 	out.Gauge("dcann_erasure_deadline_seconds", "The setting erase-within.", deadline.Seconds())
 	out.Gauge("dcann_erasure_oldest_pending_seconds",
@@ -202,7 +202,7 @@ func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status
 
 // diskMetrics reports on disk space, backups, the state and the registry's log. dcann_journal_entries and the dcann_log metrics
 // describe the registry's log, not the Raft log.
-func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status) {
+func (n *Node) diskMetrics(out metric.SampleWriter, s *session, status cluster.Status) {
 	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.FreeDiskBytes))
 	out.Gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.",
 		metric.BoolToFloat(status.FreeDiskBytes < n.config.MinFree))
@@ -218,7 +218,7 @@ func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status)
 	if p := s.store.Log().CurrentPublication(); p != nil {
 		publishedAge = max(0, time.Since(p.Time).Seconds())
 	}
-	out.Gauge("dcann_journal_entries", "Entries of the log, published or not.", float64(s.store.NextPosition()))
+	out.Gauge("dcann_journal_entries", "Entries of the log, published or not.", float64(s.store.NextLogPosition()))
 	out.Gauge("dcann_log_entries", "Entries of the log that this node has hashed into its Merkle tree.", float64(s.store.LogSize()))
 	out.Gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", publishedAge)
 }

@@ -217,8 +217,8 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 	}
 }
 
-// TestMetricsOfSingleNode checks the metrics of a healthy node that runs alone.
-func TestMetricsOfSingleNode(t *testing.T) {
+// TestSingleNodeReportsHealthyMetrics checks the metrics of a healthy node that runs alone.
+func TestSingleNodeReportsHealthyMetrics(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {
@@ -336,9 +336,9 @@ func TestNodeWarnsIfRegistryTimeIsInFuture(t *testing.T) {
 }
 
 // Metrics count the writes that a node has forwarded to the leader, and the forwards that failed.
-func TestForwardedWriteMetrics(t *testing.T) {
+func TestMetricsIncludeForwardedWrites(t *testing.T) {
 	t.Parallel()
-	got := samplesOf(t, func(out metric.Scrape) { raftMetrics(out, cluster.Status{Forwarded: 7, ForwardErrors: 2}) })
+	got := samplesOf(t, func(out metric.SampleWriter) { raftMetrics(out, cluster.Status{Forwarded: 7, ForwardErrors: 2}) })
 	maps.DeleteFunc(got, func(name string, _ float64) bool { return !strings.HasPrefix(name, "dcann_forward") })
 	want := map[string]float64{"dcann_forwards_total": 7, "dcann_forward_errors_total": 2}
 	if !maps.Equal(got, want) {

@@ -66,13 +66,13 @@ type Node struct {
 	backupFiles *lastbackup.Manifest
 	runs        *lastbackup.UptimeHistory
 
-	descriptors   descriptors       // the process's limit of open files
-	admin         net.Listener      // the admin socket; nil if disabled
-	adminToken    string            // bearer token for the admin socket; empty for a unix socket
-	ready, broken chan struct{}     // see Ready and Broken
-	drain         httpservice.Drain // begins when Run is asked to stop
-	stopping      chan struct{}     // closed when Run stops accepting requests
-	reload        chan struct{}     // buffers one Reload request for the maintenance loop
+	descriptors   descriptors               // the process's limit of open files
+	admin         net.Listener              // the admin socket; nil if disabled
+	adminToken    string                    // bearer token for the admin socket; empty for a unix socket
+	ready, broken chan struct{}             // see Ready and Broken
+	drain         httpservice.ShutdownDrain // begins when Run is asked to stop
+	stopping      chan struct{}             // closed when Run stops accepting requests
+	reload        chan struct{}             // buffers one Reload request for the maintenance loop
 	closeOnce     sync.Once
 	closeErr      error
 }

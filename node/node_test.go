@@ -344,7 +344,7 @@ func TestOpenFailsIfAddressIsInUse(t *testing.T) {
 
 // A node serves HTTP/2 over TLS, and uses a new certificate after a reload. The certificates have the serial numbers 1 and
 // 2.
-func TestTLSWithReload(t *testing.T) {
+func TestNodeUsesNewCertificateAfterReload(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	certFile := filepath.Join(dir, "c.pem")
@@ -391,7 +391,7 @@ func TestTLSWithReload(t *testing.T) {
 }
 
 // A node that never ran can be closed, even twice, and releases its directory.
-func TestCloseWithoutRun(t *testing.T) {
+func TestNodeThatNeverRanCanBeClosed(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Dev: true, MinFree: 1 << 20}
 	for range 2 { // the second round opens what the first left behind

@@ -28,7 +28,7 @@ const AccreditationKeyFile = "accreditation.pem"
 
 // readPolicy reads the signed first policy from a file.
 func readPolicy(path string) (raw []byte, p *registry.Policy, err error) {
-	if raw, err = input.ReadStatement(path); err != nil {
+	if raw, err = input.ReadSignedStatement(path); err != nil {
 		return nil, nil, invalid("policy: %v", err)
 	}
 	if p, err = registry.ParsePolicy(raw, nil); err != nil {

@@ -93,7 +93,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 
 // If a node starts on another node's data and its settings also name a different policy, the error names the data's owner. An
 // error about the policy would hide the real mistake.
-func TestWrongNodeDataErrorTakesPrecedenceOverPolicyMismatch(t *testing.T) {
+func TestDataOwnershipIsCheckedBeforePolicy(t *testing.T) {
 	t.Parallel()
 	first := runNode(t, func(c *Config) { c.Name = "n1" })
 	first.stop()
@@ -146,7 +146,7 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 }
 
 // A new registry reads its first policy from a file, or generates one with --dev. An empty "want" means success.
-func TestFirstPolicy(t *testing.T) {
+func TestNewRegistryRequiresPolicyFileOrDevMode(t *testing.T) {
 	t.Parallel()
 	file, _ := signedPolicy(t, "fr")
 	for _, tt := range []struct {

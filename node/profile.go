@@ -25,7 +25,7 @@ var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zon
 func (n *Node) profile() peerrpc.NodeProfile {
 	p := peerrpc.NodeProfile{ConfiguredPeers: n.config.Nodes, Settings: n.sharedSettings(), Release: n.config.Release}
 	if n.mesh != nil {
-		p.Certificate = new(n.mesh.Certificate())
+		p.Certificate = new(n.mesh.CertificateSummary())
 	}
 	var settingsErr error
 	if n.config.ListedNodes != nil {

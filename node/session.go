@@ -405,8 +405,8 @@ func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	// both.
 	whole := lookup.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
-		whole.Resolution = lookup.FailedResolution(p)
-		whole.Dereferencing = lookup.FailedDereferencing(p)
+		whole.Resolution = lookup.NewFailedDIDResolution(p)
+		whole.Dereferencing = lookup.NewFailedDIDDereferencing(p)
 	}
 	body, err := wire.Encode(whole)
 	if err != nil {

@@ -88,7 +88,7 @@ func readWitnesses(c Config) (*proof.Trust, error) {
 
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
-		err = logsigner.CheckWitnesses(trust, c.logHost())
+		err = logsigner.CheckWitnessesCanFormQuorum(trust, c.logHost())
 	}
 	if err != nil {
 		return nil, invalid("witnesses %s: %v", c.Witnesses, err)
@@ -118,7 +118,7 @@ func silentWitnesses(cosigners map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(cosigners)), func(name string) bool { return cosigners[name] })
 }
 
-func (n *Node) witnessMetrics(out metric.Scrape, s *session, status cluster.Status) {
+func (n *Node) witnessMetrics(out metric.SampleWriter, s *session, status cluster.Status) {
 	cosigners := n.cosigners(s.store.Log())
 	out.Gauge("dcann_witnesses", "Witnesses and auditors that are configured.", float64(len(cosigners)))
 	for name, cosigned := range cosigners {

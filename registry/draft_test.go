@@ -113,7 +113,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 }
 
 // NewDisclosure uses a fresh salt each time and rejects an invalid strand. Its result parses back unchanged.
-func TestNewDisclosure(t *testing.T) {
+func TestEachDisclosureHasFreshSalt(t *testing.T) {
 	t.Parallel()
 	s := strand("x", Granted)
 	s.Tags = []string{"frequent-flyer"}
@@ -131,7 +131,7 @@ func TestNewDisclosure(t *testing.T) {
 }
 
 // PadStrands adds decoys up to the next power of two, at least 8, and keeps the real digests.
-func TestPadStrands(t *testing.T) {
+func TestStrandListIsPaddedWithDecoys(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]int{0: 8, 1: 8, 8: 8, 9: 16, 16: 16, 17: 32, 33: 64, 64: 64} {
 		real := decoys(n) // any n digests serve as the real ones

@@ -251,7 +251,7 @@ func FuzzEndpointURL(f *testing.F) {
 	})
 }
 
-func TestCheckEndpointURL(t *testing.T) {
+func TestInvalidEndpointURLIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, s := range badEndpoints {
 		if checkEndpointURL(s) == nil {

@@ -160,8 +160,8 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 	}
 }
 
-// TestHistories regenerates every history from its scenario, compares it with its file, and then replays the file.
-func TestHistories(t *testing.T) {
+// TestSampleHistoriesMatchTheirScenarios regenerates every history from its scenario, compares it with its file, and then replays the file.
+func TestSampleHistoriesMatchTheirScenarios(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join("testdata", "histories")
 	files := must(filepath.Glob(filepath.Join(dir, "*.json")))(t)

@@ -9,7 +9,7 @@ import (
 
 // UserAssigned is true for the country codes that ISO 3166 leaves to users: aa, qm to qz, xa to xz and zz. The exception
 // is xk, which is in use for Kosovo.
-func TestUserAssignedCountryCodes(t *testing.T) {
+func TestUserAssignedCountryCodesAreRecognised(t *testing.T) {
 	t.Parallel()
 	cases := map[Country]bool{
 		"aa": true,
@@ -52,7 +52,7 @@ func TestMalformedIDHasNoCountryAndDoesNotPanic(t *testing.T) {
 }
 
 // Millis truncates a time to whole milliseconds. It never rounds up, not even 1 ns before the next second.
-func TestMillisTruncatesToMilliseconds(t *testing.T) {
+func TestTimeIsRoundedDownToWholeMilliseconds(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 11, 21, 12, 0, 0, 999_999_999, time.UTC)
 	m := MillisOf(at)
@@ -67,7 +67,7 @@ func TestMillisTruncatesToMilliseconds(t *testing.T) {
 }
 
 // KindOf finds the kind of a wrapped error. An error that has no kind counts as Internal.
-func TestKindOf(t *testing.T) {
+func TestWrappedErrorKeepsItsKind(t *testing.T) {
 	t.Parallel()
 	if k := KindOf(errors.New("disk")); k != Internal {
 		t.Errorf("KindOf(plain error) = %s, want internal", k)

@@ -4,7 +4,7 @@ import "testing"
 
 // Withhold returns "" only if the provider is active and accredited, and has accepted the strand. If there are several reasons to
 // withhold the endpoint, a reason that concerns the provider takes precedence.
-func TestReasonsForWithholdingEndpoints(t *testing.T) {
+func TestEndpointIsWithheldUnlessAccreditedProviderAcceptsStrand(t *testing.T) {
 	t.Parallel()
 	yes := &AcceptanceState{Accepted: true} // the provider has accepted the strand
 	no := &AcceptanceState{}                // the provider has withdrawn its acceptance

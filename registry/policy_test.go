@@ -16,7 +16,7 @@ func signedPolicy(t *testing.T, p *Policy, signer string) []byte {
 
 // A policy must have the next version and the same country, and be signed by an accreditation key of the current policy. The
 // first policy is signed by one of its own accreditation keys.
-func TestPolicyUpdateValidation(t *testing.T) {
+func TestInvalidPolicyUpdateIsRejected(t *testing.T) {
 	t.Parallel()
 	first := policy(t, "fr") // version 1, with the accreditation key named "registry"
 	next := func(change func(*Policy)) *Policy {

@@ -9,7 +9,7 @@ import (
 )
 
 // This runs TestRulesMatchModel with more random histories than a plain "go test" does.
-func TestRulesMatchModelLargeSample(t *testing.T) {
+func TestRulesMatchModelOnManyRandomHistories(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 200)
 	t.Run("RulesMatchModel", TestRulesMatchModel)
 }

@@ -18,7 +18,7 @@ import (
 
 // These scenarios cover the form of operations: JSON, signatures and sizes.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // scenario pairs the description of a rule with the function that tests it.

@@ -7,7 +7,7 @@ import (
 
 // These scenarios cover the uses that organisations declare, and localhost in test countries.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // shop returns the record of a company with these uses.

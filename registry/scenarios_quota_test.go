@@ -7,7 +7,7 @@ import (
 
 // These scenarios cover quotas, and the order of checks.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // The scene's clock begins at the constant "start", and advances by a second with each accepted operation. The create counts

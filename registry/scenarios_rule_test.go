@@ -10,7 +10,7 @@ import (
 
 // These scenarios cover the sequence of operations, recovery, deactivation and erasure.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // window is the recovery window, 72 hours: how long a stronger key can undo an operation.

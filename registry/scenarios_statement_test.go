@@ -11,7 +11,7 @@ import (
 
 // These scenarios cover status statements, and the acceptance of strands by providers.
 //
-// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
 // the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
 
 // draftStatus returns a status statement about the scene's organisation. It names the head of the record.

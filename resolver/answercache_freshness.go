@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file gathers the facts about a cached answer, and acts on the verdict of freshness.Decide.
+// This file gathers the facts about a cached answer, and acts on the verdict of freshness.JudgeCachedResponse.
 
 // absenceTTL is the TTL of a proof that a record does not exist. It is short because a slightly lagging node reports even a newly
 // created passport as absent, and that passport's holder is waiting.
@@ -43,7 +43,7 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 
 	facts := c.factsOf(a, log, reg)
 	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, changes)
-	verdict, until := freshness.Decide(facts, limits)
+	verdict, until := freshness.JudgeCachedResponse(facts, limits)
 	if verdict != freshness.Fresh {
 		return nil
 	}
@@ -91,11 +91,11 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 // servesInOutage reports whether an answer with these facts may be served as stale.
 func (c *answerCache) servesInOutage(facts freshness.CachedResponseFacts) bool {
 	facts.Outage = true
-	verdict, _ := freshness.Decide(facts, freshness.AgeLimits{MaxAge: c.options.MaxAge, MaxStale: c.options.MaxStale})
+	verdict, _ := freshness.JudgeCachedResponse(facts, freshness.AgeLimits{MaxAge: c.options.MaxAge, MaxStale: c.options.MaxStale})
 	return verdict == freshness.Stale
 }
 
-// factsOf returns the inputs of freshness.Decide for a cached answer, except RecordChanged and ProviderChanged (see changesOf).
+// factsOf returns the inputs of freshness.JudgeCachedResponse for a cached answer, except RecordChanged and ProviderChanged (see changesOf).
 func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.CachedResponseFacts {
 	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
 	return freshness.CachedResponseFacts{

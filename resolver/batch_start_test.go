@@ -49,7 +49,7 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 // A batch's goroutines can start in any order. If they start in reverse order, nothing is prefetched for them, so each lookup
 // sends its own request. These requests must reuse the existing connection. So must the one request for the provider that all the
 // passports share.
-func TestFirstBatchLookupsReuseExistingConnection(t *testing.T) {
+func TestNewBatchReusesExistingConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)
 		dials := d.useHTTP2()

@@ -336,7 +336,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 
 // The resolver stores how many log entries a record has, and uses that count to detect a later rollback. It must store the count
 // before Find returns.
-func TestBatchLookupSavesRollbackStateBeforeReturning(t *testing.T) {
+func TestBatchStoresEntryCountBeforeLookupReturns(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	dids := f.createBatch()[:11] // the passports that exist
@@ -359,7 +359,7 @@ func TestBatchLookupSavesRollbackStateBeforeReturning(t *testing.T) {
 
 // Query.Miss is the caller's rate limit on cache misses. For each miss that it allows, the resolver may prefetch creditPerMiss
 // bundles.
-func TestBatchPrefetchRespectsCallersRateLimit(t *testing.T) {
+func TestPrefetchingDoesNotExceedRateLimit(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	dids := f.createBatch()

@@ -24,7 +24,7 @@ func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
 
 // Of concurrent swaps from the same old value (nil, for an absent key), exactly one wins and writes. A swap that waits
 // for its turn still honours its deadline.
-func TestConcurrentCompareAndSwap(t *testing.T) {
+func TestOnlyOneConcurrentSwapSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{Cache: NewMemory(1), release: make(chan struct{})}
 		s := newStore(disk, false).forCountry("xa", nil)

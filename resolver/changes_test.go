@@ -66,7 +66,7 @@ func TestChangeFeedWaitsForWatchedChanges(t *testing.T) {
 	})
 }
 
-func TestChangeFeedPaginationAfterRestart(t *testing.T) {
+func TestLongChangeFeedIsPaginatedAfterRestart(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		d.resolver.Close()
@@ -87,7 +87,7 @@ func TestChangeFeedPaginationAfterRestart(t *testing.T) {
 
 // A response that tells the caller to recheck all its results still lists the known changes. Without that list, if a key was
 // removed at the same moment, the caller would notice only after the whole recheck.
-func TestRecheckResponseStillListsKnownChanges(t *testing.T) {
+func TestChangesAreListedEvenIfRecheckIsRequired(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}
@@ -267,7 +267,7 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 // A resolver is stuck if it has verified a branch of the log that a rollback then discards: it cannot follow the new branch. When
 // it receives a cursor from the new branch, it must wait. If it demanded a recheck instead, a caller that alternates between
 // resolvers would recheck forever.
-func TestResolverOnDiscardedBranchDoesNotRequestRecheck(t *testing.T) {
+func TestStuckResolverReturnsCursorUnchanged(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
 		d.AppendFillerLeaves(50)
@@ -411,7 +411,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 
 // A new server may be late to start following a country, because it has no root zone yet. Results that it cached shortly before
 // it started following must still get Watch tokens.
-func TestResultsGetWatchTokensOnceCountryIsFollowed(t *testing.T) {
+func TestCachedAnswerGainsTokensWhenCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})

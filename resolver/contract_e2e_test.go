@@ -8,4 +8,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestResolverGuaranteesHoldForManySeeds(t *testing.T) { checkContract(t, testkit.FaultSeed(), 500) }
+func TestResolverKeepsItsGuaranteesUnderRandomFaults(t *testing.T) {
+	checkContract(t, testkit.FaultSeed(), 500)
+}

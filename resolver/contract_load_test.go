@@ -32,7 +32,7 @@ func pausedRegistry(r *run) {
 func TestLookupsRecoverAfterOneNodePauses(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 7)
 		r.frontEnd = httpServer
 		r.topology = requestBalancer
@@ -46,7 +46,7 @@ func TestLookupsRecoverAfterOneNodePauses(t *testing.T) {
 func TestLookupsRecoverAfterAllNodesPause(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 394)
 		r.setup = setup{seed: 394, frontEnd: goPackage, topology: threeAddresses, workload: steady, roundTrip: 2 * time.Millisecond}
 		r.pauseAndRecover(3)
@@ -168,7 +168,7 @@ func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	resolver.InitZstdCoders()
 	for _, hung := range []string{"xz0", "xz1", "xz2"} {
 		t.Run(hung, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				r := newRun(t, 1)
 				r.setup = setup{seed: 1, topology: threeURLs, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
 				r.startSlow()
@@ -187,7 +187,7 @@ func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 func TestTimeoutErrorMentionsRelevantSetting(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 1)
 		r.setup = setup{seed: 1, frontEnd: httpServer, topology: requestBalancer, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
 		r.startCounted()
@@ -236,7 +236,7 @@ func halfQuota(r *run) {
 func TestLookupBurstSurvivesBriefRateLimit(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 1)
 		r.setup = setup{seed: 1, frontEnd: httpServer, topology: requestBalancer, workload: steady, roundTrip: 300 * time.Millisecond, http2: true}
 		r.startCounted()
@@ -301,12 +301,12 @@ func longRetryAfter(r *run) {
 // The resolver must recover soon after the 429 responses stop, even if their Retry-After was long. It cannot rely on a caller's
 // deadline to end the wait: a server runs the circuit breaker's probe in the background, and the library's caller sets no
 // deadline.
-func TestLookupsRecoverEarlyDespiteLongRetryAfter(t *testing.T) {
+func TestLookupsRecoverSoonAfterRateLimitingEnds(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
 	for _, front := range []frontEnd{httpServer, goPackage} {
 		t.Run(string(front), func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				r := newRun(t, 1)
 				r.setup = setup{seed: 1, frontEnd: front, topology: threeURLs, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
 				r.refuseBriefly(600)

@@ -59,7 +59,7 @@ func checkContract(t *testing.T, first, seeds uint64) {
 	for seed := first; seed < first+seeds; seed++ {
 		scenario := scenarios[seed%scenarioCount]
 		t.Run(fmt.Sprint(scenario.name, " ", seed), func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				r := newRun(t, seed)
 				scenario.play(r)
 				r.finish()

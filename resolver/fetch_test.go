@@ -111,7 +111,7 @@ func TestConcurrentCallersShareOneFetch(t *testing.T) {
 
 // A fetch can end long after it has verified its answer, for example when it waits for a hedged attempt at another node. A caller
 // that joins the fetch during that wait must not get an older record than an earlier call returned.
-func TestJoiningSlowFetchNeverReturnsOlderRecord(t *testing.T) {
+func TestSharedFetchNeverReturnsOlderRecord(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		var delayed atomic.Bool
 		f.resolver.fetcher.options.OnFetch = func(registry.Country, *Error) {
@@ -266,7 +266,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 }
 
 // After a response without a proof, that record is not fetched again for transport.MinBackoff. Other records are unaffected.
-func TestBackoffIsPerRecordAfterInvalidResponse(t *testing.T) {
+func TestInvalidResponseDoesNotDelayOtherRecords(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
@@ -307,7 +307,7 @@ func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
 	})
 }
 
-func TestProofChecksArePerCountry(t *testing.T) {
+func TestProofAppliesOnlyToItsOwnCountry(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
 

@@ -21,7 +21,7 @@ func (f *fixture) forget(id registry.ID) {
 
 // Forget drops a record's cached answer, but keeps what is needed to detect a rollback. f.UpdateAlice changes Alice's record,
 // which raises its seq by one.
-func TestForgetEvictsAnswerButKeepsRollbackDetection(t *testing.T) {
+func TestRollbackIsDetectedAfterRecordIsForgotten(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		before := f.publish()
 		seq := f.mustResolve(f.Alice).Seq
@@ -50,7 +50,7 @@ func TestForgetEvictsAnswerButKeepsRollbackDetection(t *testing.T) {
 	})
 }
 
-func TestForgetEvictsCachedAbsenceAndCachedFailure(t *testing.T) {
+func TestForgettingRecordClearsCachedErrors(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		// Forget also drops a cached absence. The stamp tells a caller whether a result that it holds is still current.
 		id := unknownID("xz", 0)
@@ -82,7 +82,7 @@ func TestForgetEvictsCachedAbsenceAndCachedFailure(t *testing.T) {
 }
 
 // A fetch begins before Forget, and ends after it. No later lookup may get that fetch's result.
-func TestForgetDiscardsFetchInFlight(t *testing.T) {
+func TestFetchResultIsDiscardedIfRecordWasForgotten(t *testing.T) {
 	for name, c := range map[string]struct{ fails, overlaps bool }{
 		"an answer":                    {},
 		"a failure":                    {fails: true},

@@ -66,7 +66,7 @@ func TestInactiveOrganisationIsNotServedBeyondMaxAge(t *testing.T) {
 
 // After one restore, a cached answer is served only as stale. After a second, it is not served at all. The trust file names all
 // logs from the start, so that it never changes.
-func TestCachedAnswerAfterRepeatedRestores(t *testing.T) {
+func TestCachedAnswerIsNotServedAfterTwoRestores(t *testing.T) {
 	f := newStaleFixture(t)
 	first := f.RestoreFromBackup(f.Registry)
 	second := first.RestoreFromBackup(first)
@@ -82,7 +82,7 @@ func TestCachedAnswerAfterRepeatedRestores(t *testing.T) {
 	}
 }
 
-func TestCachedAnswerAfterRootZoneMismatch(t *testing.T) {
+func TestCachedAnswerIsNotFreshIfRootZonesDiffer(t *testing.T) {
 	version := func(n int64, hash string) registry.ZoneVersion {
 		role := registry.RoleVersion{Version: n, SHA256: strings.Repeat(hash, 64)}
 		return registry.ZoneVersion{Root: role, Targets: role}
@@ -114,7 +114,7 @@ func TestCachedAnswerIsNotServedAfterClockIsSetBack(t *testing.T) {
 	f.wantInOutage(f.Alice, "not at all")
 }
 
-func TestRecordOnlyQuerySkipsForeignProviders(t *testing.T) {
+func TestQueryForRecordAloneSkipsForeignProviders(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	abroad := rogue.NewForCountry("xa")

@@ -116,7 +116,7 @@ func TestOldVersionResolvesWithCachedHistory(t *testing.T) {
 	}
 }
 
-func TestCachedHistoryEviction(t *testing.T) {
+func TestForgottenOrErasedHistoryIsEvicted(t *testing.T) {
 	for name, step := range map[string]func(*fixture){
 		"Forget": func(f *fixture) { f.forget(f.Alice) },
 		"Forget during a fetch": func(f *fixture) {
@@ -161,7 +161,7 @@ func TestErasureInFollowedLogEvictsCachedHistory(t *testing.T) {
 	})
 }
 
-func TestHistoryCacheSizeLimit(t *testing.T) {
+func TestHistoryCacheDoesNotExceedSizeLimit(t *testing.T) {
 	const limit = 64 << 10
 	t.Parallel()
 	f := newFixture(t, nil)

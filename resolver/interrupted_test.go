@@ -177,14 +177,14 @@ func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 		return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.DefaultCountry))
 	}
 
-	breaker := transport.NewCountry(time.Now).Breaker
+	breaker := transport.NewCountryState(time.Now).Breaker
 	before := signers().Signers
 	after := signers().Signers
 
 	// A fetch begins under the old trust file. It fails after a second fetch has begun under the new trust file.
 	breaker.Admit(t.Context(), before, "alice")
 	breaker.Admit(t.Context(), after, "vault")
-	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key"), time.Now(), false))
+	breaker.ReportFetchResult(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key"), time.Now(), false))
 	if _, failure := breaker.Admit(t.Context(), after, "alice"); failure != nil {
 		t.Errorf("admit under the new trust file: got the old failure %v, want nil", failure)
 	}

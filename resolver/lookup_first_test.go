@@ -110,7 +110,7 @@ func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 
 // The first witness is behind, so both witnesses are queried again, and both fail. The lookup still succeeds, because the second
 // witness's earlier response matched the node's checkpoint.
-func TestLookupSucceedsIfWitnessFailsAfterConfirming(t *testing.T) {
+func TestEarlierConfirmationIsUsedIfWitnessFails(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
 		d.witnessed(changing(witnessOf(d.Seal()), down), changing(witnessOf(d.publish()), down))
@@ -176,7 +176,7 @@ func TestFirstLookupRejectsForkedOrStaleLog(t *testing.T) {
 }
 
 // The provider's bundle is valid, and arrives before the bundle that proves the registry's root zone version.
-func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
+func TestProviderIsNotCachedUntilRootZoneIsVerified(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		newer := registry.RoleVersion{Version: 2, SHA256: strings.Repeat("a", 64)}
 		d.AppendZoneVersion(registry.ZoneVersion{Root: newer, Targets: newer})

@@ -81,7 +81,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 
-	if !rollback.IsRecent(a.Time, now, l.options.MaxAge) {
+	if !rollback.IsSealRecent(a.Time, now, l.options.MaxAge) {
 		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
 			now.Sub(a.Time).Round(time.Second), l.options.MaxAge)
 	}

@@ -236,7 +236,7 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 		return false
 	}
 
-	g := &group{from: from, to: from + size, node: reg.Nodes[t.PreferredNode(reg.Nodes)], signers: reg.Signers,
+	g := &group{from: from, to: from + size, node: reg.Nodes[t.PreferredNodeIndex(reg.Nodes)], signers: reg.Signers,
 		linearizable: reg.linearizable, pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
 	g.waiting, stopWaiting = t.WithIdleTimeout(r.life, r.idleTimeout(reg), g.node)
@@ -289,7 +289,7 @@ func (r *prefetcher) fill(q *queue, g *group, reg Registry, fresh bool) {
 	defer r.mu.Unlock()
 	q.credit += g.to - g.from - len(ids)
 	if len(ids) > 1 {
-		q.pace.Observe(len(g.parts), g.pace.Delivered, g.arrived.Sub(g.fetched))
+		q.pace.AdjustSize(len(g.parts), g.pace.Delivered, g.arrived.Sub(g.fetched))
 	}
 	if err != nil {
 		q.pause = period{g.arrived, g.arrived.Add(groupPause)}

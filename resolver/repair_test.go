@@ -233,7 +233,7 @@ func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 
 // Each case receives a "lose" function, which restores the registry to its state at the start of the case. The last step must
 // repair the record.
-func TestLostChangeIsRepairableInEdgeCases(t *testing.T) {
+func TestChangeLostInRestoreCanBeRepaired(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){
 		"a replaced first key needs the new one's signature": func(d *repairFixture, lose func()) {

@@ -184,7 +184,7 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 
 // Each version of the policy has one accreditation key. The resolver sees three versions, and a restore then loses some of them.
 // The resolver refuses the keys that it saw removed until the restored registry has three versions again.
-func TestAccreditationKeysAfterPolicyRollback(t *testing.T) {
+func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 	t.Parallel()
 	s := newStore(NewMemory(0), false).forCountry(rogue.DefaultCountry, nil)
 	signer := testkit.Key()

@@ -130,7 +130,7 @@ func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.SubjectFact
 		facts.LacksHistory = repair.LacksHistory(subject)
 	}
 
-	switch rollback.Decide(facts) {
+	switch rollback.JudgeAfterRestore(facts) {
 	case rollback.Accept:
 		return true, nil
 	case rollback.ChangeLost:

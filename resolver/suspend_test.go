@@ -46,7 +46,7 @@ func TestExtendedTTLExpiresWhileMachineSleeps(t *testing.T) {
 	}
 }
 
-func TestPrefetchedBundleExpiresDuringMachineSuspend(t *testing.T) {
+func TestPrefetchedBundleExpiresWhileMachineSleeps(t *testing.T) {
 	f := newSuspendingFixture(t)
 	f.restart()
 

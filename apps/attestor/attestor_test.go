@@ -30,7 +30,7 @@ import (
 
 // The fixture's attestor issues identity links that have high assurance and last 30 days. Its identity provider reports the
 // number +33 6 12 34 56 78.
-func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
+func TestLocalBrowserLoginReturnsValidAttestation(t *testing.T) {
 	s := newFixture(t)
 	a, err := s.client.LogInWithLocalBrowser(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
 		back := s.finalRedirect(address)
@@ -69,7 +69,7 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 		}
 	}
 
-	if _, err := attest.Discover(t.Context(), s.alice.ID, s.telecom.Domain, s.Transport); !errors.Is(err, registry.NotFound) {
+	if _, err := attest.DiscoverAttestor(t.Context(), s.alice.ID, s.telecom.Domain, s.Transport); !errors.Is(err, registry.NotFound) {
 		t.Errorf("Discover with another identifier at the attestor's domain: got %v, want NotFound", err)
 	}
 
@@ -272,13 +272,13 @@ func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 	}
 
 	var once sync.Once
-	s.SetFault(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
+	s.SetLookupFault(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
 		once.Do(func() { expect("during another call", registry.Forbidden) })
 		gatetest.RespondUnavailable(w, r)
 	})
 
 	expect("in the outage", registry.Unavailable)
-	s.SetFault(s.alice.ID, nil)
+	s.SetLookupFault(s.alice.ID, nil)
 	expect("after the outage", nil)
 	expect("after its use", registry.Forbidden)
 }
@@ -297,7 +297,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	second, third := s.NewPassport(), s.NewPassport()
 	expect(s.alice, nil)
 	expect(s.alice, nil)
-	expect(second, attest.AccountLinked)
+	expect(second, attest.ReasonAccountAlreadyLinked)
 	s.provider.set(map[string]any{"sub": "customer-2"}, nil)
 	expect(second, nil)
 	s.provider.set(nil, nil)
@@ -306,14 +306,14 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	// deactivation is final.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
-	s.SetFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) // the registry claims, without proof, that the passport is gone
-	expect(second, attest.AccountLinked)
-	s.SetFault(s.alice.ID, nil)
+	s.SetLookupFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) // the registry claims, without proof, that the passport is gone
+	expect(second, attest.ReasonAccountAlreadyLinked)
+	s.SetLookupFault(s.alice.ID, nil)
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that Deactivate signs with
 	s.alice.Update()
 	s.alice.Deactivate()
 	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)
-	if _, err := s.link(second); !errors.Is(err, attest.AccountLinked) || !strings.Contains(err.Error(), "Log in again after") {
+	if _, err := s.link(second); !errors.Is(err, attest.ReasonAccountAlreadyLinked) || !strings.Contains(err.Error(), "Log in again after") {
 		t.Fatalf("link within the recovery window: got %v, want AccountLinked with the time to retry", err)
 	}
 
@@ -321,7 +321,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	expect(second, nil)
 
 	// The operator can release a link by account or by passport.
-	expect(third, attest.AccountLinked)
+	expect(third, attest.ReasonAccountAlreadyLinked)
 	for who, want := range map[string]int{"customer-3": 0, "customer-1": 1} {
 		if links := rogue.Must(s.server.Accounts.Unlink(who)); len(links) != want {
 			t.Errorf("Release(%s) = %v, want %d links", who, links, want)
@@ -335,14 +335,14 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 
 	// A link expires after 30 days.
 	s.advanceClock(29 * 24 * time.Hour)
-	expect(second, attest.AccountLinked)
+	expect(second, attest.ReasonAccountAlreadyLinked)
 	s.advanceClock(25 * time.Hour)
 	expect(second, nil)
 	second.Deactivate() // signed by the strongest rotation key, so it is final immediately
 	expect(third, nil)
 }
 
-func TestOpenAccountsRejectsNewerFormat(t *testing.T) {
+func TestAccountStoreRejectsNewerFormat(t *testing.T) {
 	path := t.TempDir() + "/accounts.db"
 	rogue.Must(attestor.OpenAccounts(path)).Close()
 	db := rogue.Must(bolt.Open(path, 0o600, nil))
@@ -371,7 +371,7 @@ func TestLoginRejectsRecentlyRemovedKey(t *testing.T) {
 	late := s.LaggingNodeFault(true)
 	s.alice.Keys = slices.DeleteFunc(s.alice.Keys, func(k registry.Key) bool { return slices.Contains(k.Use, registry.UseAuth) })
 	s.alice.Update()
-	s.SetFault(s.alice.ID, late)
+	s.SetLookupFault(s.alice.ID, late)
 	if _, err := l.Finish(t.Context(), answer, s.alice.Auth); err == nil || !strings.Contains(err.Error(), "lists no auth key") {
 		t.Errorf("got %v, want a refusal of the key", err)
 	}

@@ -199,7 +199,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 func (s *fixture) advanceClock(d time.Duration) {
 	s.AdvanceClock(d)
 	s.server.RefreshRecordAndMetadata(s.t.Context())
-	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
+	s.client = rogue.Must(attest.DiscoverAttestor(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
 }
 
 // browser returns an HTTP client with cookies that follows redirects only to the attestor and its provider.

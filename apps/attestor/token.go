@@ -239,6 +239,6 @@ func (a *Attestor) link(ctx context.Context, account string, want AccountLink) e
 
 func accountLinked(format string, args ...any) *refusal {
 	no := refuse("invalid_grant", format, args...)
-	no.reason = attest.AccountLinked
+	no.reason = attest.ReasonAccountAlreadyLinked
 	return no
 }

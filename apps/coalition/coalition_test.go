@@ -67,7 +67,7 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 	})
 }
 
-func TestEveryCellGetsNoise(t *testing.T) {
+func TestNoiseIsAddedToEveryTableCell(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		noisy := make([]bool, s.Questions.NumCells())
@@ -107,7 +107,7 @@ func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 
 		before := s.Status().Published
 		s.now = s.Status().Due
-		if err := s.PollNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
+		if err := s.PollGatesNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
 			t.Errorf("PollNow: got %v and the status %+v, want a poll at %v and no new table", err, s.Status(), s.now)
 		}
 	})
@@ -166,7 +166,7 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 			p := s.world.NewPassport()
 			c := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
 			if attestor != nil {
-				jwt, _, _ := strings.Cut(attestor.Attest(p).Text(), "~")
+				jwt, _, _ := strings.Cut(attestor.AttestMobileNumber(p).Text(), "~")
 				c.Links = []string{jwt + "~"}
 			}
 			p.GiveGrant(s.vault, c)
@@ -360,7 +360,7 @@ func TestStatusShowsGateWithTooManyMembers(t *testing.T) {
 	})
 }
 
-func TestNewRejectsForeignOrNewerStore(t *testing.T) {
+func TestCoalitionRejectsForeignOrNewerStore(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {

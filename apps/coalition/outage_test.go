@@ -265,7 +265,7 @@ func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 	})
 }
 
-func TestWarningIsLoggedIfPeriodExceedsIdentityLinkLifetime(t *testing.T) {
+func TestCoalitionWarnsIfPeriodExceedsLinkLifetime(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {

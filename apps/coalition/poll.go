@@ -98,8 +98,8 @@ func (c *Coalition) poll(ctx context.Context) (pollResult, error) {
 	return n, nil
 }
 
-// PollNow polls the gates for members who have joined or left, to bring Status up to date. It publishes nothing.
-func (c *Coalition) PollNow(ctx context.Context) error {
+// PollGatesNow polls the gates for members who have joined or left, to bring Status up to date. It publishes nothing.
+func (c *Coalition) PollGatesNow(ctx context.Context) error {
 	return c.exclusively(ctx, func() error {
 		err := c.prepare(ctx)
 		if err == nil {

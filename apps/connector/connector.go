@@ -102,7 +102,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.Mount(c.Public) // not done in assemble, because Settings.Check would then log each route
+	c.Login.RegisterRoutes(c.Public) // not done in assemble, because Settings.Check would then log each route
 	return c, nil
 }
 
@@ -150,7 +150,7 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	}
 
 	public := http.NewServeMux()
-	c.Updates.Mount(public)
+	c.Updates.RegisterRoutes(public)
 	c.Public = public
 	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.strict, Resolver: config.Resolver,
 		ScopeRequest: config.Scopes.BuildGrantRequest, Log: config.Log})

@@ -125,7 +125,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 			"redirect-uris":  callback,
 			"scopes":         "profile email address purchases",
 			"webhook":        webhook.URL,
-			"webhook-secret": webhooks.NewSecret(),
+			"webhook-secret": webhooks.NewSigningSecret(),
 		}},
 	}
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestWebsiteRouting(t *testing.T) {
+func TestWebsiteServesFilesAndProxiesOtherPaths(t *testing.T) {
 	www := t.TempDir()
 	if err := os.WriteFile(filepath.Join(www, "privacy.txt"), []byte("notice"), 0o600); err != nil {
 		t.Fatal(err)

@@ -38,14 +38,14 @@ func (g *Gate) Customers() *Customers { return g.customers }
 
 // EachFolder calls fn for each folder that matches filter, ordered by passport, and stops at the first error.
 func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(FolderInfo) error) error {
-	return g.folders.Each(ctx, filter, fn)
+	return g.folders.EachFolder(ctx, filter, fn)
 }
 
-// AddFolder assigns a folder to a passport, under the given strandID. The provider chooses the folder, for example an account's
+// AssignFolder assigns a folder to a passport, under the given strandID. The provider chooses the folder, for example an account's
 // directory at the upstream. If the folder's name is not a valid strand path, such as anna@example.org, the strand gets a random
-// path that is mapped to the folder. AddFolder is idempotent. A new assignment fails unless the registry proves that the passport
+// path that is mapped to the folder. AssignFolder is idempotent. A new assignment fails unless the registry proves that the passport
 // is active.
-func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
+func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
 	if err := rows.ReadOnlyMode(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err
 	}
@@ -77,7 +77,7 @@ func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
 	return g.folders.RemoveAt(ctx, path)
 }
 
-// UnassignFolder undoes AddFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
+// UnassignFolder undoes AssignFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
 // files untouched. The holder cannot undelete the folder, and it can be assigned again immediately.
 //
 // UnassignFolder also works in two special cases: a restore has lost the folder's assignment, or an erase has kept the folder
@@ -124,7 +124,7 @@ func (g *Gate) CheckIntegrity(ctx context.Context) error {
 // EachDamagedFile calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
 // error.
 func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.Each(ctx, func(_ damage.FileVersion, f damage.File) error { return fn(f) })
+	return g.damages.ForEachDamagedFile(ctx, func(_ damage.FileVersion, f damage.File) error { return fn(f) })
 }
 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
@@ -144,17 +144,19 @@ func HasFolders(ctx context.Context, store storage.Rows) (found bool, _ error) {
 
 // RunMaintenance runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate
 // also runs it in the background. A failed job is retried ten minutes later.
-func (g *Gate) RunMaintenance(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
+func (g *Gate) RunMaintenance(ctx context.Context) error {
+	return g.maintenance.RunAllDueMaintenance(ctx)
+}
 
 // MaintenanceBacklog returns the progress of background work, across all gates that share the store.
 func (g *Gate) MaintenanceBacklog(ctx context.Context) (MaintenanceBacklog, error) {
 	return readBacklog(ctx, g.store)
 }
 
-// Backup writes a consistent snapshot of all folders, grants and receipts, while the gate keeps serving. If withFiles is set and
+// WriteBackup writes a consistent snapshot of all folders, grants and receipts, while the gate keeps serving. If withFiles is set and
 // the gate has no upstream, it includes the content of all files. A backup contains personal data, but none of the gate's
 // secrets. A damaged file does not stop a backup: Restored.Damaged counts such files.
-func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
+func (g *Gate) WriteBackup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var storeRow rows.StoreInfo
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
@@ -170,7 +172,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	journalSize, _ := g.journal.Size()
 
 	// A value of 0 would mean that the store has no customer data, so use at least rollback.UnknownLastWriteTime (1).
-	lastWrite := max(g.guard.LastWriteTime(), rollback.UnknownLastWriteTime)
+	lastWrite := max(g.guard.LastWriteUnixMicro(), rollback.UnknownLastWriteTime)
 	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
 		Written: lastWrite, Journal: g.journal.ID(), JournalSize: journalSize}

@@ -95,7 +95,7 @@ func (g *Gate) assembleCustomers() {
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
-	cleanup := &erase.Cleanup{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
+	cleanup := &erase.LeftoverDataCleaner{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
 	cleanup.Wiper, _ = c.Rows.(storage.DeletedValueWiper)
 	eraser := &erase.Eraser{Store: s, Lookups: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
 		Deleter: deleter, Orphans: g.orphans, Upstream: g.upstream, Cleanup: cleanup, Now: now}

@@ -19,7 +19,7 @@ func TestAddFolderRequiresActivePassport(t *testing.T) {
 		closed := s.NewPassport()
 		closed.Deactivate()
 		unreachable := s.NewPassport()
-		s.World.SetFault(unreachable.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(unreachable.ID, gatetest.RespondUnavailable)
 
 		typo := []byte(s.alice.ID)
 		if typo[30] == 'a' {
@@ -35,12 +35,12 @@ func TestAddFolderRequiresActivePassport(t *testing.T) {
 			"anna":            vault.Invalid,
 			unreachable.ID:    grant.CountryUnreachable,
 		} {
-			s.wantReason(want, errOf(s.vault.Gate.AddFolder(t.Context(), id, "mail", "accounts/1")))
+			s.wantReason(want, errOf(s.vault.Gate.AssignFolder(t.Context(), id, "mail", "accounts/1")))
 		}
 
-		s.World.SetFault(unreachable.ID, nil)
+		s.World.SetLookupFault(unreachable.ID, nil)
 		s.ExpireCaches()
-		s.noError(errOf(s.vault.Gate.AddFolder(t.Context(), unreachable.ID, "mail", "accounts/1")))
+		s.noError(errOf(s.vault.Gate.AssignFolder(t.Context(), unreachable.ID, "mail", "accounts/1")))
 	})
 }
 
@@ -67,12 +67,12 @@ func testUnassign(t *testing.T, folder, restored string) {
 	s.noError(os.MkdirAll(filepath.Join(root, folder), 0o700))
 	s.noError(os.WriteFile(filepath.Join(root, folder, "old.txt"), []byte("ten years"), 0o600))
 
-	s.path = must(s.vault.Gate.AddFolder(ctx, s.alice.ID, "mail", folder)).Path
+	s.path = must(s.vault.Gate.AssignFolder(ctx, s.alice.ID, "mail", folder)).Path
 	s.alice.AddStrand(s.vault, "mail", registry.Granted, gatetest.Purchases)
 	shared := s.giveGrant(nil)
 	s.equal("the shared file", must(s.get(s.shopSession(shared), "old.txt")), "ten years")
 	var backup bytes.Buffer
-	s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+	s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 
 	restore := func() {
 		s.noError(s.vault.Gate.Close())
@@ -98,7 +98,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 	s.noError(s.vault.Gate.RunMaintenance(ctx))
 
 	bob := s.NewPassport()
-	s.path = must(s.vault.Gate.AddFolder(ctx, bob.ID, "mail", folder)).Path
+	s.path = must(s.vault.Gate.AssignFolder(ctx, bob.ID, "mail", folder)).Path
 	bob.AddStrand(s.vault, "mail", registry.Granted, gatetest.Purchases)
 	s.equal("Bob's file", must(s.get(bob.SessionAt(s.vault), "old.txt")), "ten years")
 }

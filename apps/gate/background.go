@@ -42,7 +42,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	})
 
 	// Refresh the count of damaged files, and run the integrity check, which slowly reads and verifies all files.
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.Recount) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.RecountDamagedFiles) })
 	g.stopped.Go(func() {
 		if timeutil.Sleep(ctx, damage.IntegrityCheckDelay) {
 			g.every(ctx, time.Minute, damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
@@ -69,7 +69,7 @@ func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 
 // startGrantFeed starts the goroutines that count file changes for subscribed companies, and send notices to companies.
 func (g *Gate) startGrantFeed(ctx context.Context) {
-	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.feed.ProcessPendingChanges) })
+	g.stopped.Go(func() { g.store.CountQueue.RunTasks(ctx, g.feed.ProcessPendingChanges) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.ProcessAllPendingChanges) })
 
 	if g.config.NoNotices {
@@ -81,7 +81,7 @@ func (g *Gate) startGrantFeed(ctx context.Context) {
 	})
 	g.stopped.Go(func() {
 		defer n.Close()
-		g.store.NoticeQueue.Serve(ctx, n.Deliver)
+		g.store.NoticeQueue.RunTasks(ctx, n.DeliverNotice)
 	})
 }
 

@@ -41,7 +41,7 @@ func newBackupScene(t *testing.T) *backupScene {
 	s.noError(s.put("big", "overwritten"))
 	s.noError(s.put("big", strings.Repeat("0123456789", 60_000)))
 	var backup bytes.Buffer
-	s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
+	s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, true))
 
 	// After the backup, two revocations reach the journal, with a torn line between them.
 	s.later = s.giveGrant(nil)
@@ -201,7 +201,7 @@ func TestGateRefusesToStartOnAnotherProvidersStore(t *testing.T) {
 }
 
 // A backup uses the first directory in which it can create its temporary file, and leaves nothing behind.
-func TestBackupChoosesTemporaryDirectory(t *testing.T) {
+func TestBackupUsesFirstWritableTemporaryDirectory(t *testing.T) {
 	for _, c := range []struct {
 		name              string
 		variable          string // TMPDIR
@@ -226,7 +226,7 @@ func TestBackupChoosesTemporaryDirectory(t *testing.T) {
 				// Detect the use of a directory by its modification time, which changes when a file is created in it.
 				before := time.Unix(1, 0)
 				s.noError(os.Chtimes(own, before, before))
-				s.noError(s.vault.Gate.Backup(t.Context(), io.Discard, true))
+				s.noError(s.vault.Gate.WriteBackup(t.Context(), io.Discard, true))
 
 				usedOwn := !must(os.Stat(own)).ModTime().Equal(before)
 				if left := must(os.ReadDir(own)); usedOwn != c.wantOwn || len(left) > 0 {

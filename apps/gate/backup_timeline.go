@@ -7,14 +7,14 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// Timeline returns the ID of the store's timeline. Backup retention uses the ID to avoid deleting one timeline's backups in
+// TimelineID returns the ID of the store's timeline. Backup retention uses the ID to avoid deleting one timeline's backups in
 // favour of another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins
 // a new timeline.
 //
 // A gate that may be running on a copy of the database also begins a new timeline, and keeps that timeline after
-// PromoteRestoredStore. At such a gate, the first call of Timeline takes up to three seconds.
-func (g *Gate) Timeline(ctx context.Context) (string, error) {
-	branch, err := g.ownership.DatabaseBranch(ctx)
+// PromoteRestoredStore. At such a gate, the first call of TimelineID takes up to three seconds.
+func (g *Gate) TimelineID(ctx context.Context) (string, error) {
+	branch, err := g.ownership.DatabaseCopyName(ctx)
 	if err != nil {
 		return "", err
 	}

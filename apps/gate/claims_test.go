@@ -47,11 +47,11 @@ func withEachFolder(t *testing.T, test func(*claimScene)) {
 }
 
 func (s *claimScene) assign(p gatetest.Passport, folder string) error {
-	return errOf(s.vault.Gate.AddFolder(s.Context(), p.ID, "mail", folder))
+	return errOf(s.vault.Gate.AssignFolder(s.Context(), p.ID, "mail", folder))
 }
 
 func (s *claimScene) carolMovesAway() {
-	path := must(s.vault.Gate.AddFolder(s.Context(), s.carol.ID, "mail", s.folder)).Path
+	path := must(s.vault.Gate.AssignFolder(s.Context(), s.carol.ID, "mail", s.folder)).Path
 	s.noError(s.carol.SessionAt(s.vault).DeleteMoved(s.Context(), "mail", path, []string{"old.txt"}, vault.CopiedAll))
 }
 
@@ -63,7 +63,7 @@ func (s *claimScene) filesLeft() int { return s.server.count("/" + s.folder + "/
 
 func (s *claimScene) backUp() {
 	s.saved.Reset()
-	s.noError(s.vault.Gate.Backup(s.Context(), &s.saved, true))
+	s.noError(s.vault.Gate.WriteBackup(s.Context(), &s.saved, true))
 }
 
 func (s *claimScene) journalText() string {
@@ -94,7 +94,7 @@ func (s *claimScene) wantReserved() {
 	}
 }
 
-func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
+func TestRestoreKeepsAssignmentThatIsNewerThanBackup(t *testing.T) {
 	for _, moved := range []bool{false, true} {
 		t.Run(fmt.Sprint("moved ", moved), func(t *testing.T) {
 			withEachFolder(t, func(s *claimScene) {
@@ -133,7 +133,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 	}
 }
 
-func TestEraseDeletesFolderMissingFromRestoredBackup(t *testing.T) {
+func TestEraseDeletesFolderThatRestoredBackupLacks(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.alice, s.folder))
@@ -143,7 +143,7 @@ func TestEraseDeletesFolderMissingFromRestoredBackup(t *testing.T) {
 	})
 }
 
-func TestRepairOfFolderAssignmentLostInRestore(t *testing.T) {
+func TestLostFolderAssignmentCanBeRepaired(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.carol, s.folder))
@@ -225,7 +225,7 @@ func TestEraseWarnsIfUpstreamCannotListFiles(t *testing.T) {
 
 // Carol's folder is unassigned after the backup, and only the journal records that. Without the journal, erasing Carol must not
 // delete the folder.
-func TestEraseKeepsAssignedFolderIfRestoreLackedJournal(t *testing.T) {
+func TestEraseKeepsFolderIfOwnerIsUncertain(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -248,7 +248,7 @@ func TestEraseKeepsAssignedFolderIfRestoreLackedJournal(t *testing.T) {
 	})
 }
 
-func TestEraseAfterRestoreDeletesFolderIfOwnerIsCertain(t *testing.T) {
+func TestEraseDeletesFolderIfOwnerIsCertain(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -292,7 +292,7 @@ func TestFolderOwnerCanBeConfirmedAfterPassportDeactivation(t *testing.T) {
 }
 
 // The restore brings Carol's deleted folder back into the trash, although the upstream folder has since been assigned to Alice.
-func TestRestoredTrashItemDoesNotAffectReassignedFolder(t *testing.T) {
+func TestReassignedFolderIsUnaffectedByOldTrash(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()

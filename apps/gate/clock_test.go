@@ -125,7 +125,7 @@ func TestExpiredGrantIsRejectedDuringRegistryOutage(t *testing.T) {
 		s.noError(s.read(s.shopSession(g)))
 
 		for _, id := range []registry.ID{s.vault.ID, s.shop.ID, s.alice.ID} {
-			s.World.SetFault(id, gatetest.RespondUnavailable)
+			s.World.SetLookupFault(id, gatetest.RespondUnavailable)
 		}
 		s.AdvanceClock(11 * time.Minute)
 		s.wantReason(grant.Expired, s.read(s.shopSession(g)))

@@ -21,7 +21,7 @@ type (
 type (
 	InvitationBatch   = folders.InvitationBatch
 	InvitationRequest = accounts.InvitationRequest
-	InvitedFolder     = accounts.Folder
+	InvitedFolder     = accounts.InvitedFolder
 	InvitationResult  = folders.InvitationResult
 )
 
@@ -33,11 +33,11 @@ type Customer struct {
 	Passport registry.ID `json:"passport"`
 	Alias    string      `json:"alias"` // replaces the passport ID in the server log
 	Profile
-	Status string          `json:"status"` // active, left, blocked, removed or erasing
-	Since  time.Time       `json:"since,omitzero"`
-	Away   []AbsencePeriod `json:"away,omitzero"` // oldest first
+	Status string            `json:"status"` // active, left, blocked, removed or erasing
+	Since  time.Time         `json:"since,omitzero"`
+	Away   []CustomerAbsence `json:"away,omitzero"` // oldest first
 
-	// Unchecked is true if Customers.Each could not get a proof for the passport, so the customer may have left unnoticed.
+	// Unchecked is true if Customers.ForEachCustomer could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
 
 	// Uncounted is true at a gate with an upstream. Files, Bytes, DeletedBytes and each month's Peak are then unknown.
@@ -69,18 +69,18 @@ func (c Customer) BillingStatusInMonth(month string) string {
 	return "active"
 }
 
-// AbsencePeriod is a period during which a customer was away from the vault. A customer is away if they have no folder here, if
+// CustomerAbsence is a period during which a customer was away from the vault. A customer is away if they have no folder here, if
 // their passport lists none of their folders here, or if their passport is closed.
-type AbsencePeriod struct {
+type CustomerAbsence struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
 // absencesOf returns the periods during which a customer was away. An earlier release did not record when a customer's last
 // folder was deleted. If that time is missing, the absence begins with the last month in which the customer had any usage.
-func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []AbsencePeriod) {
+func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []CustomerAbsence) {
 	for _, span := range c.Away {
-		all = append(all, AbsencePeriod{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
+		all = append(all, CustomerAbsence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
 	}
 	if a.Live.Places > 0 || c.HasLeftVault() {
 		return all
@@ -91,5 +91,5 @@ func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []A
 		last, _ := time.Parse(accounts.MonthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
 	}
-	return append(all, AbsencePeriod{From: rows.TimeOrZero(from)})
+	return append(all, CustomerAbsence{From: rows.TimeOrZero(from)})
 }

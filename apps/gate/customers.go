@@ -43,7 +43,7 @@ type Customers struct {
 }
 
 // IssueInvitations issues invitations, and returns a result for each request. An invitation may name existing folders at the
-// upstream. The holder who redeems it is assigned those folders, as with Gate.AddFolder.
+// upstream. The holder who redeems it is assigned those folders, as with Gate.AssignFolder.
 func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
 	if err := cs.readOnly.Check(); err != nil {
 		return nil, err
@@ -54,12 +54,12 @@ func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch
 // InvitationRedeemer returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the
 // invitation has not been redeemed.
 func (cs *Customers) InvitationRedeemer(ctx context.Context, invitationID string) (registry.ID, error) {
-	return cs.invitations.Redeemer(ctx, invitationID)
+	return cs.invitations.RedeemedBy(ctx, invitationID)
 }
 
 // EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
 func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) error) error {
-	return cs.invitations.Each(ctx, fn)
+	return cs.invitations.ForEachInvitation(ctx, fn)
 }
 
 // CancelInvitation removes an open or expired invitation by its id.
@@ -67,10 +67,10 @@ func (cs *Customers) CancelInvitation(ctx context.Context, invitationID string) 
 	return cs.invitations.Cancel(ctx, invitationID)
 }
 
-// Each calls fn for each customer in passport order, and stops at the first error. It starts after the given passport, or at the
+// ForEachCustomer calls fn for each customer in passport order, and stops at the first error. It starts after the given passport, or at the
 // beginning if that is empty. It also queries the registries, for at most 100 customers a second, to find the customers who have
 // closed their passports or moved away. Traffic counts from other gates are up to a minute old.
-func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Customer) error) error {
+func (cs *Customers) ForEachCustomer(ctx context.Context, after registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err
 	}

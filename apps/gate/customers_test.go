@@ -49,7 +49,7 @@ func (s *scene) customer() gate.Customer {
 	return must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
 }
 
-func TestInvitationLifecycle(t *testing.T) {
+func TestInvitationCanBeRedeemedOrCancelled(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -294,7 +294,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	// migrate makes a backup, revokes a grant, and fills the new store from the backup and the journal.
 	migrate := func(revoked *grant.Grant) (gate.RestoreResult, error) {
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(ctx, &backup, false))
+		s.noError(s.vault.Gate.WriteBackup(ctx, &backup, false))
 		s.noError(errOf(s.holder().Revoke(ctx, revoked.Name)))
 		return gate.MigrateFromBackup(ctx, &backup, rows, nil, s.vault.Config.Revocations)
 	}
@@ -320,7 +320,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 		invited,
 		customers.PurgeTrash(ctx, s.alice.ID),
 		customers.UpdateProfile(ctx, s.alice.ID, func(*gate.Profile) {}),
-		errOf(s.vault.Gate.AddFolder(ctx, s.alice.ID, "b", "b")),
+		errOf(s.vault.Gate.AssignFolder(ctx, s.alice.ID, "b", "b")),
 	} {
 		s.wantReason(vault.Unavailable, err)
 	}
@@ -374,17 +374,17 @@ func TestStrandPathDoesNotRevealUpstreamFolderName(t *testing.T) {
 		folder := filepath.Join(root, name)
 		s.noError(os.MkdirAll(folder, 0o700))
 		s.noError(os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600))
-		p := must(g.AddFolder(ctx, s.alice.ID, "mail", name))
-		s.equal("repeated AddFolder", must(g.AddFolder(ctx, s.alice.ID, "mail", name)), gate.MappedFolder{Path: p.Path, Folder: name})
+		p := must(g.AssignFolder(ctx, s.alice.ID, "mail", name))
+		s.equal("repeated AddFolder", must(g.AssignFolder(ctx, s.alice.ID, "mail", name)), gate.MappedFolder{Path: p.Path, Folder: name})
 		s.notContains(p.Path, "annabella")
 
 		for _, taken := range []string{"users", name, name + "/x"} {
-			s.wantReason(vault.Conflict, errOf(g.AddFolder(ctx, s.NewPassport().ID, "other", taken)))
+			s.wantReason(vault.Conflict, errOf(g.AssignFolder(ctx, s.NewPassport().ID, "other", taken)))
 		}
 		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-			s.wantReason(vault.Invalid, errOf(g.AddFolder(ctx, s.NewPassport().ID, "other", wrong)))
+			s.wantReason(vault.Invalid, errOf(g.AssignFolder(ctx, s.NewPassport().ID, "other", wrong)))
 		}
-		s.contains(must(g.AddFolder(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
+		s.contains(must(g.AssignFolder(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
 
 		// The mapped folder works like any other.
 		d := must(registry.NewDisclosure(registry.Strand{
@@ -396,7 +396,7 @@ func TestStrandPathDoesNotRevealUpstreamFolderName(t *testing.T) {
 		}))
 
 		// Add the strand to the passport. The empty digest means that no strand is replaced.
-		s.alice.SwapStrand("", d.Digest)
+		s.alice.ReplaceStrand("", d.Digest)
 		s.noError(errOf(s.holder().Disclose(ctx, "mail", d.Text)))
 		s.path = p.Path
 		checkGrantLifecycle(s)
@@ -415,14 +415,14 @@ func TestGateToleratesCorruptCustomerRows(t *testing.T) {
 		ctx := t.Context()
 		g := s.vault.Gate
 		bob := s.NewPassport()
-		s.noError(errOf(g.AddFolder(ctx, bob.ID, "mail", "accounts/1")))
+		s.noError(errOf(g.AssignFolder(ctx, bob.ID, "mail", "accounts/1")))
 
 		// Corrupt Alice's customer row and one of her usage rows.
 		s.noError(s.rows.Update(ctx, func(tx storage.Tx) error {
 			holder := string(s.alice.ID)
 			return errors.Join(tx.Put("m/"+holder, []byte{0xff}), tx.Put("q/"+holder+"/2020-01", []byte{0xff}))
 		}))
-		s.noError(g.Customers().Each(ctx, "", func(gate.Customer) error { return nil }))
+		s.noError(g.Customers().ForEachCustomer(ctx, "", func(gate.Customer) error { return nil }))
 
 		// Bob's erase is replayed after a rollback.
 		rollBack := s.snapshot()

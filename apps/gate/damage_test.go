@@ -198,7 +198,7 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 		s.setBlob(s.blobOf("changed"), "7")
 		s.editRow("f/"+s.path+"/row", func(b []byte) []byte { return b[:9] })
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+		s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 		const want = "changed:digest gone:missing row:missing"
 		s.equal("damaged files", s.damagedFiles(), want)
 
@@ -226,7 +226,7 @@ func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 		blob := s.blobOf("changed")
 		s.setBlob(blob, "7")
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+		s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 		s.setBlob(blob, "2")
 
 		blobs := s.vault.Config.Blobs

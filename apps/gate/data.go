@@ -63,7 +63,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 	c.holder = who.ID
 
-	at, err := h.files.Locate(c.r.Context(), who.ID, route)
+	at, err := h.files.LocateFile(c.r.Context(), who.ID, route)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return rows.ErrCustomerBlocked
 	}
 
-	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), who.Token.Key)
+	body, err := h.uploads.BeginUpload(c.r, http.NewResponseController(c.w), who.Token.Key)
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
-	err = blobs.Serve(w, c.r, rows.FileLocation{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
+	err = blobs.ServeFile(w, c.r, rows.FileLocation{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
 	if why, damaged := errors.AsType[damage.Kind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
@@ -225,7 +225,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 
-	body, err := h.uploads.Begin(c.r, http.NewResponseController(c.w), key)
+	body, err := h.uploads.BeginUpload(c.r, http.NewResponseController(c.w), key)
 	if err != nil {
 		return err
 	}
@@ -233,7 +233,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	c.holder = a.Row.Content.Iss
 	c.upload = body
 
-	at, receipt, err := h.files.Append(ctx, a, fileName, body)
+	at, receipt, err := h.files.AppendFile(ctx, a, fileName, body)
 	if err != nil {
 		return err
 	}

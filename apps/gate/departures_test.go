@@ -26,7 +26,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		"deletes her last place": {february: deleteFolder, april: nil, bills: leaves},
 		"moves without telling the gate": {
 			// An empty replacement removes the strand from the passport.
-			february: func(s *journalScene) { s.alice.SwapStrand(s.strand.Digest, "") },
+			february: func(s *journalScene) { s.alice.ReplaceStrand(s.strand.Digest, "") },
 			april:    nil,
 			bills:    leaves,
 		},
@@ -51,7 +51,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 			bills: stays,
 		},
 		"has an unreachable home": {
-			february: func(s *journalScene) { s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable) },
+			february: func(s *journalScene) { s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable) },
 			april:    nil,
 			bills:    stays,
 		},
@@ -93,7 +93,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 
 				// Alice is the only customer.
 				var bills []string
-				s.noError(s.vault.Gate.Customers().Each(t.Context(), "", func(c gate.Customer) error {
+				s.noError(s.vault.Gate.Customers().ForEachCustomer(t.Context(), "", func(c gate.Customer) error {
 					bills = append(bills, c.BillingStatusInMonth("2000-01"), c.BillingStatusInMonth("2000-02"), c.BillingStatusInMonth("2000-03"), c.BillingStatusInMonth("2000-04"))
 					s.equal("unchecked", c.Unchecked, name == "has an unreachable home")
 					return nil

@@ -107,15 +107,15 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(s.put("her-own-diary.txt", "her last diary"))
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
-		s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
 		s.AdvanceClock(2 * time.Hour) // after SetFault, so that background work cannot refresh Alice's cached record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
-		s.World.SetFault(s.alice.ID, nil)
+		s.World.SetLookupFault(s.alice.ID, nil)
 		s.ExpireCaches()
 		s.noError(g.CheckIntegrity(ctx))
 		s.noError(g.RunMaintenance(ctx))
-		s.noError(g.Backup(ctx, &before, true))
+		s.noError(g.WriteBackup(ctx, &before, true))
 		s.noError(g.SetCustomerBlocked(ctx, s.alice.ID, true))
 
 		// Before the erase, the search finds each trace.
@@ -137,7 +137,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.equal("Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), true)
 		s.equal("record is cached after Erase", cached(), false)
 		s.equal("a second Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), false)
-		s.noError(g.Backup(ctx, &after, true))
+		s.noError(g.WriteBackup(ctx, &after, true))
 		s.noError(os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600))
 
 		// The isErased helper checks that Alice is gone. The one remaining blob is Bob's a.txt, of five bytes.
@@ -166,7 +166,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		// Alice joins again. A replay must not apply the old erase or block to the new account, and the old grant stays revoked.
 		s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
 		after.Reset()
-		s.noError(s.vault.Gate.Backup(ctx, &after, true))
+		s.noError(s.vault.Gate.WriteBackup(ctx, &after, true))
 		s.restart(func(c *gate.Config) {
 			storeAllIn(t, t.TempDir(), c)
 			s.noError(errOf(gate.Restore(ctx, &after, c.Rows, c.Blobs,
@@ -219,27 +219,27 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 
 // An erase removes the holder's folders first, and then the trash. If it is interrupted between those two steps, the provider can
 // assign a removed folder's path to another customer.
-func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
+func TestPurgeDoesNotDeleteReassignedFolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
 		rows := s.vault.Config.Rows
 		bob := s.NewPassport()
-		s.noError(errOf(g.AddFolder(ctx, s.alice.ID, "mail", "accounts/1")))
+		s.noError(errOf(g.AssignFolder(ctx, s.alice.ID, "mail", "accounts/1")))
 		s.noError(g.RemoveFolder(ctx, "accounts/1"))
 
 		// Simulate the interruption by deleting only the folder's two rows.
 		s.noError(rows.Update(ctx, func(tx storage.Tx) error {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))
-		s.noError(errOf(g.AddFolder(ctx, bob.ID, "mail", "accounts/1")))
+		s.noError(errOf(g.AssignFolder(ctx, bob.ID, "mail", "accounts/1")))
 		s.noError(g.Customers().PurgeTrash(ctx, s.alice.ID))
 		s.equal("places", must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
 	})
 }
 
-func TestCompanyReceiptsAfterCustomerErasure(t *testing.T) {
+func TestCompanyKeepsReceiptsWhenErasedAsCustomer(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -254,7 +254,7 @@ func TestCompanyReceiptsAfterCustomerErasure(t *testing.T) {
 
 // An erase strips the paths and links from a grant's row. The grant's company, and no one else, must still be able to learn how
 // the grant ended.
-func TestCompanyCanQueryEndedGrantAfterCustomerIsErased(t *testing.T) {
+func TestCompanyCanQueryGrantOfErasedCustomer(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

@@ -81,11 +81,11 @@ func (g *Gate) AddUnverifiedFolder(ctx context.Context, id registry.ID, folder s
 // DecodesAsLiveGrant reports whether the gate would decode value as the row of a grant that is live or can be confirmed.
 func DecodesAsLiveGrant(key string, value []byte) bool {
 	var row rows.Grant
-	err := rows.InTx(storage.NopStore{}, func(t *rows.Txn) error {
+	err := rows.RunInOpenTransaction(storage.NopStore{}, func(t *rows.Txn) error {
 		t.Decode(key, value, &row)
 		return nil
 	})
-	return err == nil && row.IsLive()
+	return err == nil && row.IsActiveOrPaused()
 }
 
 // AddFiles adds n files to a folder, each with the same content as the folder's a.txt. They do not count towards any quota.
@@ -188,7 +188,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 
 		origin := files.StorageOwnerFor(t, g.config.Provider, p.Holder)
 		for i := range filesEach {
-			f := rows.File{Blob: origin.NewName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
+			f := rows.File{Blob: origin.NewBlobName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
 			t.Put(fmt.Sprint(rows.PrefixFile, p.Path, "/", i), f)
 			blob(f.Blob)
 		}
@@ -230,7 +230,7 @@ func lineOf(e journal.Entry) string {
 
 // OrphanName returns a new blob name that belongs to the passport, and that no row refers to.
 func (g *Gate) OrphanName(passport registry.ID) string {
-	return files.StorageOwner{Provider: g.config.Provider, Customer: PassportAlias(passport), Period: "an earlier period"}.NewName()
+	return files.StorageOwner{Provider: g.config.Provider, Customer: PassportAlias(passport), Period: "an earlier period"}.NewBlobName()
 }
 
 // Crash stops the gate without writing its final heartbeat.

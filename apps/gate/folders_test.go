@@ -26,7 +26,7 @@ import (
 )
 
 // A folder is ready once the gate has the strand's disclosure (its description), and the passport lists that disclosure's digest.
-func TestFolderLifecycle(t *testing.T) {
+func TestFolderCanBeCreatedAndDeleted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -46,7 +46,7 @@ func TestFolderLifecycle(t *testing.T) {
 		s.equal("state with only the disclosure", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Waiting)
 
 		// Add the digest to the passport. The empty digest means that no strand is replaced.
-		s.alice.SwapStrand("", d.Digest)
+		s.alice.ReplaceStrand("", d.Digest)
 		s.equal("state once the passport lists it", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Ready)
 		for _, listed := range must(holder.Holder(ctx)).Places {
 			s.equal("disclosure", listed.Disclosure, map[string]string{"new": d.Text, "purchases": s.strand.Text}[listed.ID])
@@ -93,7 +93,7 @@ func TestSweepRemovesOnlyUnusedEmptyFolders(t *testing.T) {
 		}))
 
 		must(holder.Disclose(ctx, "quiet", d.Text))
-		s.alice.SwapStrand("", d.Digest) // the folder is ready, but the gate has not noticed
+		s.alice.ReplaceStrand("", d.Digest) // the folder is ready, but the gate has not noticed
 
 		// After a day, only the folder "unused" is removed.
 		for _, step := range []struct{ hours, places int }{
@@ -120,7 +120,7 @@ func TestDisclosureFloodDoesNotEvictEarlierDisclosure(t *testing.T) {
 		thief := s.holder()
 
 		// A thief removes the strand from the passport, and sends new disclosures until the gate refuses.
-		s.alice.SwapStrand(original, "")
+		s.alice.ReplaceStrand(original, "")
 		var err error
 		for i := 0; err == nil && i < 100; i++ {
 			_, err = thief.Disclose(ctx, "purchases", must(registry.NewDisclosure(s.strand.Strand)).Text)
@@ -128,7 +128,7 @@ func TestDisclosureFloodDoesNotEvictEarlierDisclosure(t *testing.T) {
 		s.wantReason(vault.Quota, err)
 
 		// After the holder's recovery, the original disclosure still works.
-		s.alice.SwapStrand("", original)
+		s.alice.ReplaceStrand("", original)
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 
@@ -226,7 +226,7 @@ func TestInterruptedUploadLeavesFileUnchanged(t *testing.T) {
 	})
 }
 
-func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
+func TestFilesAreSandboxedAndSupportConditionalRequests(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()
@@ -268,7 +268,7 @@ func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
 
 // List returns one directory level, while Files walks all subdirectories and all pages of 1,000 entries. With the scene's a.txt,
 // there are 1,013 files.
-func TestListingsHandleSubfoldersAndPagination(t *testing.T) {
+func TestListingIncludesAllSubfoldersAndPages(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -334,7 +334,7 @@ func TestReadFailsIfReceiptCannotBeStored(t *testing.T) {
 	})
 }
 
-func TestLowDiskRefusesUploadsButNotRevocations(t *testing.T) {
+func TestFullDiskBlocksUploadsButNotRevocations(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var full atomic.Bool
 		s := newScene(t, func(c *gate.Config) { c.HasRoom = func() bool { return !full.Load() } })
@@ -375,7 +375,7 @@ func TestNewCustomerNeedsValidUnusedInvitation(t *testing.T) {
 
 // Price and Terms are both optional. A price is "free" or an amount with currency and period, and the terms are a plain HTTPS
 // URL.
-func TestPriceAndTermsValidation(t *testing.T) {
+func TestInvalidPriceOrTermsURLIsRejected(t *testing.T) {
 	for _, c := range []struct{ price, terms, fault string }{
 		{price: "", terms: "", fault: ""},
 		{price: "free", terms: "https://vault.example", fault: ""},
@@ -397,22 +397,22 @@ func TestPriceAndTermsValidation(t *testing.T) {
 	}
 }
 
-func TestProviderAdminOperations(t *testing.T) {
+func TestProviderCanManageFoldersAndFiles(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
 		bob := s.NewPassport()
 		for range 2 {
-			s.noError(errOf(g.AddFolder(ctx, bob.ID, "old", "/people/bob/")))
+			s.noError(errOf(g.AssignFolder(ctx, bob.ID, "old", "/people/bob/")))
 		}
 		s.equal("path", must(bob.SessionAt(s.vault).Place(ctx, "old", "")).Path, "people/bob")
 
 		// A path must not overlap with another folder, or with the gate's own routes.
 		for _, path := range []string{"people", "people/bob", "people/bob/more", s.path, s.path + "/x", "s", "dcann/x", ".well-known"} {
-			s.wantReason(vault.Conflict, errOf(g.AddFolder(ctx, s.alice.ID, "other", path)))
+			s.wantReason(vault.Conflict, errOf(g.AssignFolder(ctx, s.alice.ID, "other", path)))
 		}
-		s.noError(errOf(g.AddFolder(ctx, s.alice.ID, "other", "people/bobby")))
+		s.noError(errOf(g.AssignFolder(ctx, s.alice.ID, "other", "people/bobby")))
 
 		// Removing a file also removes its old versions.
 		s.noError(s.put("a.txt", "illegal"))
@@ -451,7 +451,7 @@ func TestSettingsTagsMatchRegistryConstants(t *testing.T) {
 	}
 }
 
-func TestWriteWithoutResponseReportsUnknownOutcome(t *testing.T) {
+func TestUnansweredWriteIsReportedAsUnknownOutcome(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()

@@ -195,8 +195,8 @@ func (g *Gate) Close() error {
 // connection's deadlines during a file transfer.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.handler.ServeHTTP(w, r) }
 
-// Issuer returns the gate's base URL, or "" until the provider's record has been verified.
-func (g *Gate) Issuer() string {
+// IssuerURL returns the gate's base URL, or "" until the provider's record has been verified.
+func (g *Gate) IssuerURL() string {
 	if self := g.provider.Identity(); self != nil {
 		return self.Issuer
 	}

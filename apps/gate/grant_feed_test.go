@@ -207,11 +207,11 @@ func TestGrantFeedIncludesChangesOnlyWhileGrantIsValid(t *testing.T) {
 		s.equal("counts after the suspension", counts(), "[]")
 
 		// A change while the company's registry is down is counted later.
-		s.World.SetFault(s.shop.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(s.shop.ID, gatetest.RespondUnavailable)
 		s.AdvanceClock(2 * time.Hour)
 		s.noError(s.put("address/current.ndjson", "waits"))
 		s.equal("counts during the outage", counts(), "[]")
-		s.World.SetFault(s.shop.ID, nil)
+		s.World.SetLookupFault(s.shop.ID, nil)
 		s.AdvanceClock(time.Hour)
 		s.vault.Gate = s.vault.StartAnotherGate() // a new gate, with no state in memory
 		s.equal("counts after the outage", counts(), "[1]")
@@ -223,7 +223,7 @@ func TestGrantFeedAnnouncesResetAfterRestore(t *testing.T) {
 		s := newScene(t, nil)
 		s.giveGrant(subscribed)
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
+		s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, true))
 		seen := must(s.grantee().News(t.Context(), ""))
 
 		// A cursor beyond the end of the feed resets it, so the one receipt is listed again.
@@ -285,7 +285,7 @@ func TestRestoreRewindsGrantFeedOnlyToBackupTime(t *testing.T) {
 		}
 		backUp := func() []byte {
 			var backup bytes.Buffer
-			s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
+			s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, true))
 			return backup.Bytes()
 		}
 
@@ -360,7 +360,7 @@ func TestGrantFeedKeepsPositionAfterRollbackAndMigration(t *testing.T) {
 		lastWritten, after, _ := s.readGrantFeed(after)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, false))
 		must(s.holder().Revoke(t.Context(), revoked.Name))
 		_, ahead, _ := s.readGrantFeed(after)
 

@@ -193,7 +193,7 @@ func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 		private.Visibility = registry.Granted
 		d := must(registry.NewDisclosure(private))
 		must(s.holder().Disclose(t.Context(), "public", d.Text))
-		s.alice.SwapStrand(public.Digest, d.Digest)
+		s.alice.ReplaceStrand(public.Digest, d.Digest)
 		s.ExpireCaches()
 		s.equal("status once the strand is private", status(public.Strand.Path), 403)
 		must(s.holder().Revoke(t.Context(), g.Name))
@@ -202,7 +202,7 @@ func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 }
 
 // Only the holder can replace a grant. The successor must already be deposited, and must name the old grant as its predecessor.
-func TestGrantReplacementPreconditions(t *testing.T) {
+func TestGrantReplacementRequiresHolderAndValidSuccessor(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
 		ctx := t.Context()

@@ -66,7 +66,7 @@ func (h *handlers) metadata(c *call) error {
 
 // folder handles PUT, POST and DELETE of dcann/places/{id}.
 func (h *handlers) folder(c *call, id string) error {
-	if err := folders.CheckID(id); err != nil {
+	if err := folders.ValidateStrandID(id); err != nil {
 		return err
 	}
 	if c.r.Method == http.MethodDelete {
@@ -149,7 +149,7 @@ func (h *handlers) redeem(c *call) error {
 		return err
 	}
 
-	redeemed, err := h.folders.Redeem(c.r.Context(), who.ResolvedRecord, request)
+	redeemed, err := h.folders.RedeemInvitation(c.r.Context(), who.ResolvedRecord, request)
 	if err != nil {
 		return err
 	}

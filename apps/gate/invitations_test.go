@@ -62,7 +62,7 @@ func (s *scene) redeem(p gatetest.Passport, code string, taken ...string) ([]vau
 func TestInvitationListIsCheckedRowByRow(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1/x", "a/10", "a/2/x", "a/3", "b/1")
-		must(s.vault.Gate.AddFolder(t.Context(), s.alice.ID, "mail", "b/1"))
+		must(s.vault.Gate.AssignFolder(t.Context(), s.alice.ID, "mail", "b/1"))
 		noClass := requestFor("no class", "a/3")
 		noClass.Folders[0].Class = nil
 		wrongClass := requestFor("wrong class", "a/3")
@@ -113,7 +113,7 @@ func TestFolderIsReleasedWhenItsInvitationEnds(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		cancelled := s.inviteTo("anna", "a/1")
-		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), s.alice.ID, "mail", "a")))
+		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AssignFolder(t.Context(), s.alice.ID, "mail", "a")))
 		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), cancelled.ID))
 
 		expired := s.inviteTo("anna", "a/1")
@@ -130,7 +130,7 @@ func TestFolderIsReleasedWhenItsInvitationEnds(t *testing.T) {
 	})
 }
 
-func TestInvitationBatchRecoveryDoesNotIssueNewCodes(t *testing.T) {
+func TestRecoveringInvitationsDoesNotIssueNewCodes(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
@@ -182,7 +182,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 
 // A 0.21.0 wallet sends whatever invitation code it has with its request to create a folder. The gate must reject that request if
 // the invitation carries folders, even if the gate does not require invitations.
-func TestCreateFolderRejectsInvitationForExistingFolders(t *testing.T) {
+func TestInvitationWithFoldersCannotCreateNewFolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		code := s.inviteTo("anna", "a/1").Code
@@ -209,7 +209,7 @@ func TestCreateFolderRejectsInvitationForExistingFolders(t *testing.T) {
 	})
 }
 
-func TestRedemptionOverQuotaDoesNotConsumeInvitation(t *testing.T) {
+func TestInvitationRemainsUnusedIfQuotaIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		s.restart(func(c *gate.Config) { c.Limits.Places = 2 })
@@ -279,7 +279,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 	must(s.redeem(s.alice, early.Code))
 
 	var backup bytes.Buffer
-	s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+	s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 	rollBack := s.snapshot()
 	must(s.redeem(s.NewPassport(), used.Code))
 	must(s.NewPassport().SessionAt(s.vault).Place(ctx, "a", plain))

@@ -168,7 +168,7 @@ func TestGateRejectsAssertionForDifferentEndpoint(t *testing.T) {
 	})
 }
 
-func TestRequestsForUnknownURLsShareRegistryLookups(t *testing.T) {
+func TestUnknownGateURLsDoNotCauseLookupFlood(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newMovingVault(t, oldURL)
 		before := s.LookupCount(s.vault.ID)

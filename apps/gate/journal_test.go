@@ -268,7 +268,7 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s := newJournalScene(t, nil)
 		act, check := prepareAllEntryKinds(s.scene)
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
+		s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, true))
 		act()
 		s.noError(s.vault.Gate.Close())
 		c := &s.vault.Config

@@ -34,7 +34,7 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 
 				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
 					// Only lookups of this record go to the lagging node. The new gate starts with an empty cache.
-					w.SetFault(id, lagging)
+					w.SetLookupFault(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 					sibling := s.vault.StartAnotherGate()
 					s.vault.SetHandler(sibling)
@@ -51,7 +51,7 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 					}
 
 					// Once an up-to-date node responds, the grant works again.
-					w.SetFault(id, nil)
+					w.SetLookupFault(id, nil)
 					s.noError(s.read(s.shopSession(g)))
 				}
 			})
@@ -77,10 +77,10 @@ func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
 		content.Grantee.Epoch = 2
 		g := must(content.Sign(s.alice.Grant))
 
-		s.World.SetFault(s.shop.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(s.shop.ID, gatetest.RespondUnavailable)
 		s.wantReason(grant.CountryUnreachable, errOf(s.holder().Deposit(t.Context(), g)))
 
-		s.World.SetFault(s.shop.ID, lagging)
+		s.World.SetLookupFault(s.shop.ID, lagging)
 		s.AdvanceClock(5 * time.Second)
 		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
 

@@ -73,7 +73,7 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	var backup bytes.Buffer
 	s.noError(g.StopBackground(b.Context()))
 	s.noError(g.AddCustomers(b.Context(), customers, 0, nil))
-	s.noError(g.Backup(b.Context(), &backup, false))
+	s.noError(g.WriteBackup(b.Context(), &backup, false))
 	s.noError(g.Close())
 
 	journal := must(os.OpenFile(s.vault.Config.Revocations, os.O_WRONLY|os.O_APPEND, 0))

@@ -67,7 +67,7 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 
 // Replaying a deletion costs one scan of all accounts. The first start skips that scan if the restore has already replayed the
 // gate's whole journal. In every case, the deleted file stays deleted.
-func TestStartupSkipsJournalThatRestoreHasReplayed(t *testing.T) {
+func TestJournalIsNotReplayedAgainAfterRestore(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		copyOf func(journal string) string // returns the journal that the restore is given
@@ -98,7 +98,7 @@ func TestStartupSkipsJournalThatRestoreHasReplayed(t *testing.T) {
 	}
 }
 
-func TestStartAfterCrashScansNoAccounts(t *testing.T) {
+func TestGateDoesNotScanAccountsAfterCrash(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
@@ -141,7 +141,7 @@ func (c *listCounter) ListFrom(ctx context.Context, position string, fn func(nam
 }
 
 // Listing all blobs is expensive, so pending erasures share one listing in the background, even with two gates.
-func TestErasuresShareOneBlobListing(t *testing.T) {
+func TestBlobsAreListedOnceForAllPendingErasures(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
@@ -212,7 +212,7 @@ func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, er
 }
 
 // The vault has 122 files: a.txt, cut, and 120 more. Each takes a second to open, so 64 workers need two seconds.
-func TestIntegrityCheckOfLargeVaultReadsInParallel(t *testing.T) {
+func TestLargeVaultIsCheckedInParallel(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()

@@ -36,7 +36,7 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
 		listed := s.giveGrant(func(c *grant.Content) { c.Paths = []string{other} })
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+		s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 
 		check := func() {
 			t.Helper()
@@ -101,7 +101,7 @@ func TestFolderRemovalRevokesGrantsUnlessHolderHasMoved(t *testing.T) {
 	}
 }
 
-func TestRemovalOfMovedFolderDoesNotRevokeMultiStrandGrant(t *testing.T) {
+func TestGrantSurvivesRemovalOfOneMovedFolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases)
@@ -116,11 +116,11 @@ func TestRemovalOfMovedFolderDoesNotRevokeMultiStrandGrant(t *testing.T) {
 	})
 }
 
-func TestRemoveFolderNeedsRegistryOnlyIfGrantsAreLive(t *testing.T) {
+func TestFolderRemovalNeedsRegistryOnlyForActiveGrants(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
-		s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
 
 		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemoveFolder(t.Context(), s.path))
 		s.noError(s.read(s.shopSession(g)))
@@ -164,15 +164,15 @@ func TestEraseEndsGrantsAfterRegistryRecovers(t *testing.T) {
 					g := s.giveGrant(nil)
 					s.noError(s.put("a.txt", "the earlier version is in the trash"))
 					var before, during bytes.Buffer
-					s.noError(s.vault.Gate.Backup(ctx, &before, true))
+					s.noError(s.vault.Gate.WriteBackup(ctx, &before, true))
 
 					c.act(s.scene)
-					s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
+					s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
 					if done := must(s.vault.Gate.Customers().BeginErase(ctx, s.alice.ID)); done.GrantsPending == nil {
 						t.Errorf("got %+v, want GrantsPending", done)
 					}
 					s.wantErasing(g)
-					s.noError(s.vault.Gate.Backup(ctx, &during, true))
+					s.noError(s.vault.Gate.WriteBackup(ctx, &during, true))
 
 					backups := map[string][]byte{"from before the erase": before.Bytes(), "from during the erase": during.Bytes()}
 					if backup := backups[restored]; backup != nil {
@@ -185,7 +185,7 @@ func TestEraseEndsGrantsAfterRegistryRecovers(t *testing.T) {
 					s.AdvanceClock(2 * time.Minute)
 					s.wantErasing(g)
 
-					s.World.SetFault(s.alice.ID, nil)
+					s.World.SetLookupFault(s.alice.ID, nil)
 					s.AdvanceClock(time.Minute)
 					s.noError(s.vault.Gate.RunMaintenance(ctx))
 					s.wantReason(c.want, errOf(s.shopSession(g).Token(ctx)))
@@ -221,7 +221,7 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 
 // An erase waits only while the registry is unreachable. If the registry responds without a valid proof, the erase stops the
 // grants instead of revoking them, because a revocation would make companies delete their data.
-func TestEraseFinishesIfRegistryRespondsWithoutValidProof(t *testing.T) {
+func TestEraseFinishesDespiteInvalidRegistryProof(t *testing.T) {
 	loseChange := func(s *scene) {
 		backup := s.SnapshotRegistry()
 		s.alice.AddStrand(s.vault, "travel", registry.Granted, gatetest.Purchases)
@@ -233,7 +233,7 @@ func TestEraseFinishesIfRegistryRespondsWithoutValidProof(t *testing.T) {
 	}{
 		"a restore has lost a change":  {gatetest.NewWithRestorableRegistry, loseChange},
 		"the trust file lacks the log": {gatetest.NewForSynctest, loseChange},
-		"a wrong proof":                {gatetest.NewForSynctest, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) }},
+		"a wrong proof":                {gatetest.NewForSynctest, func(s *scene) { s.World.SetLookupFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {

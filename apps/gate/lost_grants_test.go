@@ -16,7 +16,7 @@ import (
 
 // A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only its name. The
 // grant's company must still be able to learn that the grant has ended, but no one else may.
-func TestCompanyCanQueryEndedGrantMissingFromBackup(t *testing.T) {
+func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		journal := filepath.Join(t.TempDir(), "revocations")
@@ -25,7 +25,7 @@ func TestCompanyCanQueryEndedGrantMissingFromBackup(t *testing.T) {
 		movedAway := s.giveGrant(nil)
 		damaged := s.giveGrant(nil)
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+		s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 
 		renew := func(old *grant.Grant) *grant.Grant {
 			next := must(old.Successor(s.Now()).Sign(s.alice.Grant))

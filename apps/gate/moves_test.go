@@ -31,7 +31,7 @@ func (f lastByte) Read(p []byte) (int, error) {
 
 // While a folder is frozen for a move, reads work, but all writes fail, even uploads that have already begun. Only the initial
 // file a.txt remains.
-func TestFolderFrozenForMoveRejectsWrites(t *testing.T) {
+func TestFrozenFolderIsReadOnly(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		ctx := s.Context()
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))

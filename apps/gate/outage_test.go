@@ -82,7 +82,7 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 
 // During a registry outage, the age of the last proof limits what is allowed: 5 minutes for anything new, an hour for reading
 // under a grant, and a day for revoking.
-func TestMaxProofAgeDuringRegistryOutage(t *testing.T) {
+func TestAccessIsLimitedByProofAgeDuringOutage(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{
 		"the auditor is away": func(w http.ResponseWriter, present, _ []byte) { _, _ = w.Write(present) },
@@ -139,7 +139,7 @@ func TestMaxProofAgeDuringRegistryOutage(t *testing.T) {
 }
 
 // A forged proof is not treated as an outage: reads stop at once instead of after an hour. The holder can still revoke.
-func TestForgedBundleStopsReadsDuringAuditorOutage(t *testing.T) {
+func TestForgedProofIsNotTreatedAsOutage(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, transport := auditedScene(t)
 		g := s.giveGrant(nil)

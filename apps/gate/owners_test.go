@@ -45,7 +45,7 @@ func (s storeScene) withoutOwners(c gate.Config) gate.Config {
 }
 
 func (s storeScene) timelineOf(g *gate.Gate) string {
-	id, err := g.Timeline(s.Context())
+	id, err := g.TimelineID(s.Context())
 	s.noError(err)
 	return id
 }

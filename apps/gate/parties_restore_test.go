@@ -63,7 +63,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 		// The thief's updates do not make the gate trust the record again. Alice can still revoke.
 		s.alice.Record.Record = withPhone
 		for range 3 {
-			s.alice.UpdateWithKey(phone)
+			s.alice.PublishChangesWithKey(phone)
 		}
 		s.wantReason(grant.Unverifiable, errOf(s.vault.Client().As(stolen, vault.ScopeHolder).Token(s.Context())))
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(live)))
@@ -135,7 +135,7 @@ func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 
-		w.SetFault(s.alice.ID, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		w.SetLookupFault(s.alice.ID, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 	})

@@ -90,7 +90,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 		passports := []registry.ID{s.alice.ID}
 		for i := range 19 {
 			id := s.NewPassport().ID
-			s.noError(errOf(s.vault.Gate.AddFolder(t.Context(), id, "mail", fmt.Sprint("accounts/", i))))
+			s.noError(errOf(s.vault.Gate.AssignFolder(t.Context(), id, "mail", fmt.Sprint("accounts/", i))))
 			passports = append(passports, id)
 		}
 
@@ -101,7 +101,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 			return n
 		}
 		list := func() {
-			s.noError(s.vault.Gate.Customers().Each(t.Context(), "", func(gate.Customer) error { return nil }))
+			s.noError(s.vault.Gate.Customers().ForEachCustomer(t.Context(), "", func(gate.Customer) error { return nil }))
 		}
 
 		list()
@@ -122,7 +122,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 	})
 }
 
-// Customers.Each delivers the first customer after reading only one page of rows. If a registry is down, it is not queried for
+// Customers.ForEachCustomer delivers the first customer after reading only one page of rows. If a registry is down, it is not queried for
 // every customer.
 func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 			want = append(want, gate.CustomerID(i))
 		}
 		for _, id := range want {
-			s.World.SetFault(id, func(w http.ResponseWriter, r *http.Request) {
+			s.World.SetLookupFault(id, func(w http.ResponseWriter, r *http.Request) {
 				lookups.Add(1)
 				gatetest.RespondUnavailable(w, r)
 			})
@@ -147,14 +147,14 @@ func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 		var got []registry.ID
 		enough := errors.New("enough")
 		counter.reset()
-		s.errorIs(customers.Each(t.Context(), "", func(c gate.Customer) error {
+		s.errorIs(customers.ForEachCustomer(t.Context(), "", func(c gate.Customer) error {
 			got = append(got, c.Passport)
 			return enough
 		}), enough)
 		s.atMost("rows read for the first customer", counter.read.Load(), 1010)
 
 		counter.reset()
-		s.noError(customers.Each(t.Context(), got[0], func(c gate.Customer) error {
+		s.noError(customers.ForEachCustomer(t.Context(), got[0], func(c gate.Customer) error {
 			got = append(got, c.Passport)
 			s.equal("unchecked", c.Unchecked, true)
 			return nil
@@ -214,7 +214,7 @@ func TestInvitationListIsPaginated(t *testing.T) {
 	})
 }
 
-func TestCancelInvitationReadsOnlyOneRow(t *testing.T) {
+func TestCancellingInvitationReadsOnlyOneRow(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, counter := countedScene(t)
 		ctx := t.Context()

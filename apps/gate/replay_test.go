@@ -18,7 +18,7 @@ import (
 // Each case is the history of one file, written as GATE:ACTION steps for the gates "a" and "b". "a:2" writes version 2, "a:rm"
 // deletes the file, and "a:back2" undeletes version 2. A rollback loses the later steps. Replaying the journals then repeats the
 // lost deletes and undeletes, but not the writes.
-func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
+func TestJournalOrderDoesNotAffectReplayedFile(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		// The file must end up as version 1 if the history ends with that version, or with a lost version that overwrote it. The
 		// file must be absent if the holder deleted version 1 itself, or if the last step was a deletion.
@@ -130,7 +130,7 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 			s.noError(s.holder().Delete(ctx, s.path, "back"))
 			s.AdvanceClock(gate.KeepDeleted - time.Hour)
 			var backup bytes.Buffer
-			s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+			s.noError(s.vault.Gate.WriteBackup(ctx, &backup, true))
 			s.noError(s.vault.Gate.Close())
 
 			// Restore when the deleted file is due to be purged.

@@ -50,7 +50,7 @@ func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 	})
 }
 
-func TestReplayKeepsOlderVersionIfRollbackLosesNewerVersion(t *testing.T) {
+func TestOlderFileVersionIsKeptIfNewerIsLost(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()

@@ -44,7 +44,7 @@ type router struct {
 
 func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
-	c := &call{w: w, r: r, from: rt.clients.Source(r), route: "other"}
+	c := &call{w: w, r: r, from: rt.clients.Identify(r), route: "other"}
 	c.resetHeader()
 
 	err := rt.route(c)
@@ -203,20 +203,20 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 
 	switch {
 	case errors.Is(err, jws.ErrExternalSigner):
-		return grants.ErrCannotSign
+		return grants.ErrCannotSignReceipt
 	case errors.Is(err, storage.ErrFull):
-		return uploads.ErrFull
+		return uploads.ErrDiskFull
 	case errors.Is(err, storage.ErrReadOnly):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault's database is read-only: tell its provider if this lasts",
 			RetryAfter: 5 * time.Second}
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, rollback.ErrStoreReplaced):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
-			RetryAfter: 5 * time.Second, Cause: why.Err()}
+			RetryAfter: 5 * time.Second, Cause: why.ErrorOrNil()}
 	case errors.Is(err, vault.UpstreamFailed) && errors.Is(err, errors.ErrUnsupported):
 		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate lists no folders: ask for files by name")
 	case errors.Is(err, vault.UpstreamFailed):
 		return &grant.Error{Reason: vault.UpstreamFailed, Detail: "the store behind this gate failed; try again later",
-			Cause: why.Err()}
+			Cause: why.ErrorOrNil()}
 	}
 	return grant.Errorf(vault.Internal, "the vault failed; its provider's server log says why")
 }

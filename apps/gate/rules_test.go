@@ -207,7 +207,7 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 }
 
 // Each case in testdata/rules.json is sent to one gate, and must get the expected status, error code and text.
-func TestRequestValidationRules(t *testing.T) {
+func TestInvalidRequestsGetTheExpectedErrors(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var all struct{ Deposits, Tokens, Requests []rule }
 		table := json.NewDecoder(strings.NewReader(string(must(os.ReadFile("testdata/rules.json")))))

@@ -186,7 +186,7 @@ func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	})
 }
 
-func TestListingsFilterByPrefixAndPaginate(t *testing.T) {
+func TestPagedListingIncludesOnlyGrantedFiles(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.noError(s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {

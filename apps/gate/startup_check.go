@@ -77,7 +77,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 type filesLocation struct {
 	Store     string // rows.StoreInfo.StoreID, so that a restore invalidates the row
 	Journal   string
-	Directory string // storage.LocalBlobs.ID; empty for a bucket or an upstream
+	Directory string // storage.LocalBlobStore.ID; empty for a bucket or an upstream
 }
 
 // claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because neither gate would
@@ -88,7 +88,7 @@ func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	}
 
 	own := filesLocation{Store: g.guard.StoreID(), Journal: g.journal.ID()}
-	if local, ok := g.config.Blobs.(storage.LocalBlobs); ok {
+	if local, ok := g.config.Blobs.(storage.LocalBlobStore); ok {
 		if own.Directory, err = local.ID(ctx); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 			t.Put(rows.KeyGate, storeRow)
 			// Owning a restored store does not let this gate delete files: the row at rows.KeyCopy still forbids deletions at all
 			// gates.
-			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseBranch(t, storeRow.StoreID()))
+			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseCopyName(t, storeRow.StoreID()))
 		}
 
 		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)
@@ -208,7 +208,7 @@ func lostStore(marker rollback.MarkerFile) lossCheck {
 		// A restore leaves Secret empty, and the first start sets it. On that first start, missing writes are expected, because
 		// the provider chose to restore the backup.
 		firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
-		lacksWrites := marker.DataMissingFrom(storeRow) && !firstStartAfterRestore
+		lacksWrites := marker.IsDataMissingFrom(storeRow) && !firstStartAfterRestore
 
 		var cause string
 		switch {
@@ -238,7 +238,7 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	if c.Blobs != nil {
 		probes := 0
 		err := c.Blobs.ListFrom(ctx, "", func(name, _ string) error {
-			if (files.StorageOwner{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
+			if (files.StorageOwner{Provider: c.Provider}).OwnsBlob(name) { // a blob's name includes a hash of its provider
 				sign = "the bucket or the files directory has this gate's files"
 			}
 			probes++

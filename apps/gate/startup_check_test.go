@@ -121,7 +121,7 @@ func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
 
 func (s storeScene) backup(withFiles bool) []byte {
 	var b bytes.Buffer
-	s.noError(s.vault.Gate.Backup(s.Context(), &b, withFiles))
+	s.noError(s.vault.Gate.WriteBackup(s.Context(), &b, withFiles))
 	return b.Bytes()
 }
 
@@ -340,7 +340,7 @@ func checkEmptiedStoreRefused(s storeScene) {
 	}))
 
 	s.errorIs(s.vault.Gate.Checks(ctx).Err(), gate.ErrDataMissing)
-	s.errorIs(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrDataMissing)
+	s.errorIs(s.vault.Gate.WriteBackup(ctx, new(bytes.Buffer), true), gate.ErrDataMissing)
 	for _, err := range []error{s.read(holder), errOf(holder.Holder(ctx)), errOf(holder.Revoke(ctx, g.Name))} {
 		s.equal("reason", grant.ReasonOf(err), vault.Unavailable)
 	}

@@ -64,7 +64,7 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	change(&strand)
 	d := must(registry.NewDisclosure(strand))
 	must(s.holder().Disclose(s.Context(), strand.ID, d.Text))
-	s.alice.SwapStrand(s.strand.Digest, d.Digest)
+	s.alice.ReplaceStrand(s.strand.Digest, d.Digest)
 	s.strand = d
 }
 
@@ -77,7 +77,7 @@ func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 // down returns a step that takes the registry of the given ID offline, and advances the clock by the given duration.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
-		s.World.SetFault(id(s), gatetest.RespondUnavailable)
+		s.World.SetLookupFault(id(s), gatetest.RespondUnavailable)
 		s.AdvanceClock(lasting)
 	}
 }
@@ -119,8 +119,8 @@ var states = []struct {
 	{"grantee's key retired", func(s *scene) { s.retire(s.shop.Record, 0, 0) },
 		outcomes{token: unauthorised, read: grant.KeyGone, add: grant.KeyGone}},
 
-	// SwapStrand replaces one strand of the passport by another, or by none if the second digest is empty.
-	{"strand removed", func(s *scene) { s.alice.SwapStrand(s.strand.Digest, "") },
+	// ReplaceStrand replaces one strand of the passport by another, or by none if the second digest is empty.
+	{"strand removed", func(s *scene) { s.alice.ReplaceStrand(s.strand.Digest, "") },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
 	{"strand with a new tag", func(s *scene) { s.editStrand(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
 	{"strand with one more class", func(s *scene) {
@@ -129,7 +129,7 @@ var states = []struct {
 	{"edit undone", func(s *scene) {
 		before := s.strand
 		s.editStrand(func(d *registry.Strand) { d.Class = nil })
-		s.alice.SwapStrand(s.strand.Digest, before.Digest)
+		s.alice.ReplaceStrand(s.strand.Digest, before.Digest)
 	}, outcomes{}},
 	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.SetCustomerBlocked(s.Context(), s.alice.ID, true)) },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, folder: vault.Blocked})},
@@ -169,19 +169,19 @@ var states = []struct {
 	{"provider's country away for 10 minutes", down(provider, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, folder: unreachable}},
 	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{folder: unreachable})},
-	{"holder's country lies", func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) }, allButRevoking(grant.Unverifiable)},
+	{"holder's country lies", func(s *scene) { s.World.SetLookupFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) }, allButRevoking(grant.Unverifiable)},
 	{"country suspended", func(s *scene) { s.vault.Config.Trust.(*suspendable).suspended.Store(true) },
 		allButRevoking(grant.CountrySuspended)},
 	{"a restart while all countries are away", func(s *scene) {
 		for _, id := range []registry.ID{s.alice.ID, s.shop.ID, s.vault.ID} {
-			s.World.SetFault(id, gatetest.RespondUnavailable)
+			s.World.SetLookupFault(id, gatetest.RespondUnavailable)
 		}
 		s.vault.SetHandler(s.vault.StartAnotherGate())
 	}, allButRevoking(unreachable)},
 }
 
 // Alice has given a shop a grant to read and append. In each state, all eight actions must have the listed outcomes.
-func TestAccessDecisionForEveryStateAndAction(t *testing.T) {
+func TestActionsAreAllowedOnlyInTheRightStates(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
@@ -298,7 +298,7 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 	})
 }
 
-func TestTokenExpires(t *testing.T) {
+func TestExpiredAccessTokenIsRejected(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.shopSession(s.giveGrant(nil))
@@ -376,6 +376,6 @@ func TestGateAdoptsNewEndpointURLWithoutRestart(t *testing.T) {
 		s.vault.Update()
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
-		s.equal("issuer", s.vault.Gate.Issuer(), s.vault.URL)
+		s.equal("issuer", s.vault.Gate.IssuerURL(), s.vault.URL)
 	})
 }

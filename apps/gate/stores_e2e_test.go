@@ -27,7 +27,7 @@ import (
 )
 
 // Two gates share only a PostgreSQL server and an S3 bucket. Requests alternate between them, as behind a load balancer.
-func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
+func TestTwoGatesCanSharePostgresAndS3(t *testing.T) {
 	endpoint := storagetest.StartS3(t)
 	database := storagetest.StartPostgres(t)
 	connect := func(t *testing.T, c *gate.Config, url string) {
@@ -177,7 +177,7 @@ func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
 // checkRestoreToLocalStores restores a backup of PostgreSQL and the bucket into a local database file and directory.
 func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	var backup bytes.Buffer
-	s.noError(gates[1].Backup(s.Context(), &backup, true))
+	s.noError(gates[1].WriteBackup(s.Context(), &backup, true))
 	c := &s.vault.Config
 	c.Rows, c.Blobs = nil, nil
 	s.CreateMissingStores(c)

@@ -17,7 +17,7 @@ import (
 )
 
 // A gate can store its files on an upstream WebDAV server. If the gate cannot serve a file, the listing reports it as omitted.
-func TestGateInFrontOfWebDAVServer(t *testing.T) {
+func TestGateCanStoreFilesOnWebDAVServer(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		behind := upstreamOf(t, webDAV(root))

@@ -54,7 +54,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 		return tokens.Request{}, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:
 		return tokens.Request{}, grant.Errorf(unknownScope,
-			"the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'. %s", tokens.GrantIDHint)
+			"the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'. %s", tokens.HowToFindGrantID)
 	case form.Get("client_assertion_type") != vault.AssertionType:
 		return tokens.Request{}, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
 			"a gate accepts no secrets, only signed client assertions",
@@ -62,7 +62,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	}
 
 	text := form.Get("client_assertion")
-	audience := h.issuers.ForAudience(c.r.Context(), claimedAudience(text))
+	audience := h.issuers.IssuerURLForAudience(c.r.Context(), claimedAudience(text))
 	a, err := grant.ParseAssertion(text, audience, h.now())
 	switch id := form.Get("client_id"); {
 	case err != nil:

@@ -64,7 +64,7 @@ func TestNewStoreRejectsPermanentTokenSecret(t *testing.T) {
 
 // Two gates take turns to issue tokens for over two hours. Each token must work at both gates, immediately and again four minutes
 // later.
-func TestTokenSecretRotatesWithoutFailingRequests(t *testing.T) {
+func TestTokensRemainValidWhileSecretIsRotated(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		gates := []*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
@@ -161,14 +161,14 @@ func TestStartupInvalidatesTokenSecretOfEarlierRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
-				history := must(s.vault.Gate.Timeline(t.Context()))
+				history := must(s.vault.Gate.TimelineID(t.Context()))
 				permanent := s.lowerFormat()
 				rollBack := s.snapshot()
 
 				s.vault.Config.ReadOnly = readOnly
 				g := s.start("a")
 				s.equal("store format", formatOf(s.scene, s.rows), 3)
-				s.equal("the store's id", must(g.Timeline(t.Context())), history)
+				s.equal("the store's id", must(g.TimelineID(t.Context())), history)
 				s.equal("the store has the old secret", bytes.Equal(s.storedSecrets().Secret, permanent), false)
 				s.wantSecret(permanent, http.StatusUnauthorized)
 				s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
@@ -204,7 +204,7 @@ func TestBackupOmitsTokenSecret(t *testing.T) {
 		s := newScene(t, nil)
 		secret := s.currentSecret()
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, false))
 		s.equal("the backup has the secret", bytes.Contains(backup.Bytes(), secret), false)
 
 		restored := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))

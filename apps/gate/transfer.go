@@ -52,7 +52,7 @@ func (t *transfer) WriteHeader(status int) {
 	}
 
 	if !success {
-		t.err = cmp.Or(t.err, files.ErrorForStatus(status))
+		t.err = cmp.Or(t.err, files.ErrorForBackendStatus(status))
 	} else if t.err == nil {
 		t.resetHeader() // set the gate's security headers again, in case a storage server's headers replaced them
 		t.Header()["Cache-Control"] = revalidate

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestFileNamesWithAccentsAndPercentSigns(t *testing.T) {
+func TestFileNamesCanContainAccentsAndPercentSigns(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		// Remove the scene's initial file, so that the listings have only the names under test.
 		s.noError(s.holder().Delete(s.Context(), s.path, "a.txt"))

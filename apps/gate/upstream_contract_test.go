@@ -354,7 +354,7 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
 }
 
-func TestUpstreamRequestsDuringMove(t *testing.T) {
+func TestMoveDeletesUpstreamFilesOneByOne(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
@@ -408,7 +408,7 @@ func (c *contractServer) fillUp(files int) {
 
 // An upstream that is out of space cannot store the gate's test files. The holder can still copy the files to another vault, but
 // the gate keeps the old folder until the upstream test shows that listings are complete.
-func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
+func TestMoveKeepsOldFolderIfUpstreamIsFull(t *testing.T) {
 	t.Parallel()
 	for _, room := range []int{0, 50} {
 		t.Run(fmt.Sprint("room for ", room), func(t *testing.T) {
@@ -514,9 +514,9 @@ func TestGateServesFilesIfUpstreamCannotListFolders(t *testing.T) {
 
 		// The folder cannot be assigned to another customer until the provider confirms that its files are deleted.
 		bob := s.NewPassport().ID
-		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path)))
+		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AssignFolder(t.Context(), bob, "purchases", s.path)))
 		must(customers.ConfirmFoldersDeleted(t.Context(), s.alice.ID))
-		must(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path))
+		must(s.vault.Gate.AssignFolder(t.Context(), bob, "purchases", s.path))
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 	})
 }

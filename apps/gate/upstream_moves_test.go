@@ -49,7 +49,7 @@ func TestHarmlessUpstreamQuirksAreTolerated(t *testing.T) {
 }
 
 // A wallet sends If-Match with the ETag exactly as it received it, even with a proxy's "-gzip" suffix or without quotes.
-func TestIfMatchAcceptsUnquotedAndGzipSuffixedETags(t *testing.T) {
+func TestConditionalWriteAcceptsUnquotedOrGzipETag(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		gzipped := func(etag string) string { return strings.TrimSuffix(etag, `"`) + `-gzip"` }
 		for _, c := range []struct {
@@ -102,7 +102,7 @@ func TestFolderWithLeftoverFilesCannotBeUnassigned(t *testing.T) {
 		must(s.moveAway())
 
 		s.errorIs(s.vault.Gate.UnassignFolder(t.Context(), s.path), vault.Conflict)
-		_, err := s.vault.Gate.AddFolder(t.Context(), s.NewPassport().ID, "purchases", s.path)
+		_, err := s.vault.Gate.AssignFolder(t.Context(), s.NewPassport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 	})
 }
@@ -121,12 +121,12 @@ func TestRollbackDoesNotReleaseFolderWithLeftoverFiles(t *testing.T) {
 		s.AdvanceClock(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.FindOrphanedData(ctx, ""))), "[]")
-		_, err := s.vault.Gate.AddFolder(ctx, s.NewPassport().ID, "purchases", s.path)
+		_, err := s.vault.Gate.AssignFolder(ctx, s.NewPassport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 		s.equal("files", server.count("/"), 1)
 
 		// The folder can still be assigned to its former customer.
-		must(s.vault.Gate.AddFolder(ctx, s.alice.ID, "purchases", s.path))
+		must(s.vault.Gate.AssignFolder(ctx, s.alice.ID, "purchases", s.path))
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 		s.equal("files after the deletion", server.count("/"), 0)
 	})

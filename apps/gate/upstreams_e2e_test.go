@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// TestUpstreamContract puts a gate in front of real file servers.
-func TestUpstreamContract(t *testing.T) {
+// TestGateWorksWithRealUpstreamServers puts a gate in front of real file servers.
+func TestGateWorksWithRealUpstreamServers(t *testing.T) {
 	t.Parallel()
 	for _, server := range []struct {
 		name   string

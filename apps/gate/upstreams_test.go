@@ -211,7 +211,7 @@ func checkRevisions(s *scene) {
 	s.equal("remaining rows", rowsWith(s.vault.Config.Rows, first.Series), "")
 }
 
-func TestFileRevisionPrivacy(t *testing.T) {
+func TestFileRevisionIsHiddenFromCompanies(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, webDAV(t.TempDir()))
 		revision := s.revision(s.holder(), "a.txt")
@@ -249,7 +249,7 @@ func TestRevisionNumberIsResetAfterUpstreamEditOrRestore(t *testing.T) {
 
 		// Revision numbers also restart after a restore.
 		var backup bytes.Buffer
-		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.noError(s.vault.Gate.WriteBackup(t.Context(), &backup, false))
 		s.restart(func(c *gate.Config) {
 			empty := gate.Config{}
 			s.CreateMissingStores(&empty)

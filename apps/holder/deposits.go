@@ -81,7 +81,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		}
 		g, err := ds.store.parse(note.Grant)
 		if err != nil {
-			return nil, walletdir.DamagedError(ds.path(entry.Name()), err)
+			return nil, walletdir.DamagedFileError(ds.path(entry.Name()), err)
 		}
 
 		if !sameQuestion(&g.grant.Content, c) {

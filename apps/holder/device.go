@@ -18,7 +18,7 @@ import (
 )
 
 // Device is a wallet directory together with the callbacks and settings that the calling program supplies. It is the
-// entry point for Open, Init and Recover. A Device serves one command. Neither it nor the values that it opens are safe
+// entry point for Open, CreateWalletAndPassport and Recover. A Device serves one command. Neither it nor the values that it opens are safe
 // for concurrent use.
 type Device struct {
 	Owner  walletdir.Owner
@@ -101,7 +101,7 @@ func (dev *Device) Open(ctx context.Context) (*Passport, error) {
 
 // newRecord reads the wallet's keys, and returns a record that is not open yet.
 func (dev *Device) newRecord() (*record, error) {
-	if err := dev.Owner.CheckReady(dev.Wallet.Dir); err != nil {
+	if err := dev.Owner.CheckSetUp(dev.Wallet.Dir); err != nil {
 		return nil, err
 	}
 	own, err := dev.readKeys(dev.Owner.Keys)

@@ -43,9 +43,9 @@ func (gr *Grants) History(ctx context.Context, searchWords ...string) ([]*Grant,
 	return gr.historyAt(ctx, gr.record.providers(), searchWords)
 }
 
-// HistoryFromAllVaults is like History, but also returns an error if the vault of a former strand does not respond. Callers that
+// FindIncludingEndedAtAllVaults is like History, but also returns an error if the vault of a former strand does not respond. Callers that
 // total the holder's earnings need that error, because money earned through grants at such a vault is still owed.
-func (gr *Grants) HistoryFromAllVaults(ctx context.Context, searchWords ...string) ([]*Grant, error) {
+func (gr *Grants) FindIncludingEndedAtAllVaults(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), searchWords)
 }
 

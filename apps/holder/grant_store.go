@@ -116,7 +116,7 @@ func (st *grantStore) open() error {
 		}
 		g, err := st.parse(file.Grant)
 		if err != nil {
-			return walletdir.DamagedError(path, err)
+			return walletdir.DamagedFileError(path, err)
 		}
 
 		if file.Company != "" {
@@ -176,7 +176,7 @@ func (st *grantStore) loadReceipts(g *Grant) error {
 	for _, text := range file.Receipts {
 		r, err := grant.ParseReceipt(text)
 		if err != nil {
-			return walletdir.DamagedError(st.path(g), err)
+			return walletdir.DamagedFileError(st.path(g), err)
 		}
 		if at, found := g.receiptIndex(r); !found {
 			g.receipts = slices.Insert(g.receipts, at, r)

@@ -15,11 +15,11 @@ import (
 
 var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet")
 
-// Init creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the saveSheet callback.
+// CreateWalletAndPassport creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the saveSheet callback.
 //
-// The recovery key exists only in memory. If Init is interrupted before the callback returns, that key is lost, but the wallet's
-// rotation key is on disk. The next Init then continues with the same passport, and gives it a new recovery key.
-func (dev *Device) Init(ctx context.Context, saveSheet func(sheet.Sheet) error) error {
+// The recovery key exists only in memory. If CreateWalletAndPassport is interrupted before the callback returns, that key is lost, but the wallet's
+// rotation key is on disk. The next CreateWalletAndPassport then continues with the same passport, and gives it a new recovery key.
+func (dev *Device) CreateWalletAndPassport(ctx context.Context, saveSheet func(sheet.Sheet) error) error {
 	if err := dev.mayInit(dev.Owner); err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (dev *Device) create(ctx context.Context, country registry.Country, stronge
 		d := wallet.Create(country, first)
 		return d, d.Pad(own.rotation)
 	}, func(id registry.ID) error {
-		// A concurrent Init may have finished first. Do not overwrite its passport, since its recovery sheet must stay
+		// A concurrent CreateWalletAndPassport may have finished first. Do not overwrite its passport, since its recovery sheet must stay
 		// valid for this wallet.
 		if o, err := walletdir.ReadOwner(dev.Wallet.Dir); err != nil || o.Passport != "" || o.NewKeys != dev.Owner.NewKeys {
 			return invalid("another process is creating a passport in %s", dev.Wallet.Dir)

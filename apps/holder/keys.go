@@ -20,7 +20,7 @@ func (dev *Device) readKeys(n walletdir.KeyNames) (k keys, err error) {
 	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
 		file, _ := dev.Wallet.Dir.KeyFile(name)
 		*key, err = dev.ReadKey(file)
-		if errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrEncrypted) || cause.IsLocalOSError(err) {
+		if errors.Is(err, keyfile.ErrWrongPassphrase) || errors.Is(err, keyfile.ErrEncrypted) || cause.IsLocalOSError(err) {
 			return k, invalid("%v", err)
 		} else if err != nil {
 			return k, advice.KeyUnreadable.Wrap(invalid("%v: restore the file from a backup", err))
@@ -72,7 +72,7 @@ func newKeys(dir wallet.Dir) (n walletdir.KeyNames, err error) {
 	return n, nil
 }
 
-// begin creates the keys for Init or Recover, or reuses those of an interrupted attempt. The keys are written to disk before any
+// begin creates the keys for CreateWalletAndPassport or Recover, or reuses those of an interrupted attempt. The keys are written to disk before any
 // record lists them.
 func (dev *Device) begin(step string) (k keys, err error) {
 	if dev.Owner.Unfinished != step {

@@ -199,7 +199,7 @@ func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, attestorID regi
 	if err := errors.Join(unreachable, keyless); err != nil {
 		return nil, err
 	}
-	attestor, err := attest.Discover(ctx, attestorID, p.Record.Domain, transport)
+	attestor, err := attest.DiscoverAttestor(ctx, attestorID, p.Record.Domain, transport)
 	if err != nil {
 		return nil, err
 	}

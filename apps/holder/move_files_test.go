@@ -151,7 +151,7 @@ func TestMoveGivesUpIfSourceKeepsChanging(t *testing.T) {
 }
 
 // A rescue fills the target from an exported copy, because the source is gone.
-func TestMoveFromExportNeverOverwritesDifferentFile(t *testing.T) {
+func TestUploadingExportNeverOverwritesDifferentFile(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		r := rescue{move: &move{copier: m.copier}}
 		exported := copyfile.File{Name: "f", SHA256: digestOf("exported")}

@@ -153,7 +153,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	next := w.Vault(nil)
 	anna := w.NewPassport()
 	from := registry.Strand{ID: "purchases", Provider: old.ID}
-	from.Path = rogue.Must(old.Gate.AddFolder(ctx, anna.ID, from.ID, oldFolder)).Path
+	from.Path = rogue.Must(old.Gate.AssignFolder(ctx, anna.ID, from.ID, oldFolder)).Path
 	to := registry.Strand{ID: from.ID, Provider: next.ID, Path: rogue.Must(anna.SessionAt(next).Place(ctx, from.ID, "")).Path}
 
 	// The holder repeats the command after each failure, and eventually adds --abandon.
@@ -183,7 +183,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	rogue.Must(0, old.Gate.RunMaintenance(ctx))
 	bob := w.NewPassport().ID
 	for _, overlapping := range []string{oldFolder, "accounts", oldFolder + "/2025"} {
-		if _, err := old.Gate.AddFolder(ctx, bob, "purchases", overlapping); !errors.Is(err, vault.Conflict) {
+		if _, err := old.Gate.AssignFolder(ctx, bob, "purchases", overlapping); !errors.Is(err, vault.Conflict) {
 			t.Errorf("giving %s to another customer: got %v, want %v", overlapping, err, vault.Conflict)
 		}
 	}
@@ -192,7 +192,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	if left := server.repair(); len(left) > 0 {
 		t.Errorf("the erasure has left %q", left)
 	}
-	rogue.Must(old.Gate.AddFolder(ctx, bob, "purchases", oldFolder))
+	rogue.Must(old.Gate.AssignFolder(ctx, bob, "purchases", oldFolder))
 }
 
 // attempt runs the copy and delete steps of one move command.

@@ -180,7 +180,7 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 		_, err := rc.Check(ctx, grants)
 		errs = errors.Join(errs, err)
 		for _, g := range grants {
-			line := debts.NewLine(g.Name, &g.grant.Content, g.receipts, rc.device.now())
+			line := debts.NewGrantDebt(g.Name, &g.grant.Content, g.receipts, rc.device.now())
 			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
 			line.Company = g.Company
 			line.Complete = err == nil && g.held != lifecycle.Unknown && begun

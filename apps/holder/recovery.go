@@ -173,7 +173,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	d := wallet.Update(history)
 	inv := re.parties.inventory(ctx, history)
 	if len(able) > 0 {
-		_ = inv.Fetch(ctx, re.device.Client, key) // needed only for strand names; fails if a thief has removed the key
+		_ = inv.FetchPrivateStrands(ctx, re.device.Client, key) // needed only for strand names; fails if a thief has removed the key
 		undo, err := r.Choose(changes(inv, able))
 		if err == nil && undo.From != "" {
 			d, err = wallet.Recover(history, undo.From)

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestRevokeContinuesAfterMissingReceipt(t *testing.T) {
+func TestRemainingGrantsAreRevokedIfReceiptIsMissing(t *testing.T) {
 	missing := missingReceipt(new(Grant), vault.Unavailable)
 	for _, c := range []struct {
 		answers     [3]error

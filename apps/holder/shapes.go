@@ -95,18 +95,18 @@ func (t tally) repeats(record []byte) bool {
 func (t tally) words(name string) string {
 	noun, known := nouns[name]
 	if !known {
-		return fmt.Sprintf("%s of %s, a shape that this wallet does not know", text.Plural(t.unread, "file", "files"), name)
+		return fmt.Sprintf("%s of %s, a shape that this wallet does not know", text.CountWithNoun(t.unread, "file", "files"), name)
 	}
 
-	words := text.Plural(t.records, noun[0], noun[1])
+	words := text.CountWithNoun(t.records, noun[0], noun[1])
 	if t.first != "" {
 		words += " since " + grant.MonthInWords(t.first)
 	}
 	if t.bad > 0 {
-		words += ", and " + text.Plural(t.bad, "line that is no valid record", "lines that are no valid records")
+		words += ", and " + text.CountWithNoun(t.bad, "line that is no valid record", "lines that are no valid records")
 	}
 	if t.unread > 0 {
-		words += ", and " + text.Plural(t.unread, "file", "files") + " that the wallet could not read"
+		words += ", and " + text.CountWithNoun(t.unread, "file", "files") + " that the wallet could not read"
 	}
 	return words
 }

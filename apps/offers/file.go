@@ -36,8 +36,8 @@ func (e FileError) Unwrap() error { return e.error }
 
 func fileErrorf(format string, args ...any) error { return FileError{fmt.Errorf(format, args...)} }
 
-// ErrFull is returned if a file already has the maximum number of offers.
-var ErrFull = fmt.Errorf("there is no room for another offer: wallets read only %d offers of a company", grant.MaxOffers)
+// ErrTooManyOffers is returned if a file already has the maximum number of offers.
+var ErrTooManyOffers = fmt.Errorf("there is no room for another offer: wallets read only %d offers of a company", grant.MaxOffers)
 
 // ReadFile reads a file of offers. It refuses a line that is neither an offer nor a comment, so that EditFile never
 // rewrites another kind of file. The error is a FileError.
@@ -125,7 +125,7 @@ func (f *File) OffersByID(ids []string) (offers []*grant.Offer, _ error) {
 	return offers, nil
 }
 
-// Put adds an offer, or replaces the offer with the same id. Any error is a FileError, which may wrap ErrFull.
+// Put adds an offer, or replaces the offer with the same id. Any error is a FileError, which may wrap ErrTooManyOffers.
 func (f *File) Put(o *grant.Offer, now time.Time) error {
 	all := f.Offers()
 	if i := slices.IndexFunc(all, func(old *grant.Offer) bool { return old.Company != o.Company }); i >= 0 {
@@ -139,14 +139,14 @@ func (f *File) Put(o *grant.Offer, now time.Time) error {
 	if len(all) >= grant.MaxOffers {
 		expired := slices.DeleteFunc(all, func(o *grant.Offer) bool { return now.Before(o.Expires) })
 		return fileErrorf("%w; %d offers in %s have expired, and expired offers count towards the limit "+
-			"until they are removed", ErrFull, len(expired), f.Path)
+			"until they are removed", ErrTooManyOffers, len(expired), f.Path)
 	}
 	f.lines = append(f.lines, fileLine{o.Text(), o})
 	return nil
 }
 
-// Withdraw removes the offers with these ids. It removes none if an id is unknown.
-func (f *File) Withdraw(ids []string) error {
+// WithdrawOffers removes the offers with these ids. It removes none if an id is unknown.
+func (f *File) WithdrawOffers(ids []string) error {
 	named, err := f.OffersByID(ids)
 	f.lines = slices.DeleteFunc(f.lines, func(l fileLine) bool { return slices.Contains(named, l.offer) })
 	return err

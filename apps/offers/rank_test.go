@@ -15,7 +15,7 @@ import (
 // Keywords splits a text into search words. Rank matches offers against a holder's wishes and tags, and sorts the offers. The
 // vectors list the offers in the expected order. apps/webwallet/test/offers.mjs runs the same vectors against the JavaScript
 // client.
-func TestMatchingVectors(t *testing.T) {
+func TestOfferRankingMatchesTestVectors(t *testing.T) {
 	var vectors struct {
 		Words map[string][]string
 		Rank  struct {
@@ -64,7 +64,7 @@ func TestMatchingVectors(t *testing.T) {
 
 // A wish is a holder's search text, with an optional end date. A month stands for its last day. Each value in the table is the
 // expected end date, or "refused".
-func TestNewWishParsesTextAndDate(t *testing.T) {
+func TestWishCanHaveAnEndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
 	type input struct{ text, until string }
 	tests := map[input]string{

@@ -9,7 +9,7 @@ import (
 
 // A server writes only evidence of misbehaviour to disk. All other kinds of cache entry stay in memory, because they would reveal
 // which passports use the server.
-func TestCachePersistsOnlyEvidence(t *testing.T) {
+func TestCacheWritesOnlyMisbehaviourEvidenceToDisk(t *testing.T) {
 	disk := resolver.Dir(t.TempDir())
 	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {
 		c := newCache(disk)

@@ -21,7 +21,7 @@ import (
 
 // openWithProbes opens the application. Opening can take longer than a startup probe allows, for example when a gate replays its
 // revocation journal. Meanwhile, a temporary listener on the monitoring address reports the server as alive but not ready.
-func (s *Server) openWithProbes(ctx context.Context, open Opener) (*AppHooks, error) {
+func (s *Server) openWithProbes(ctx context.Context, open OpenAppFunc) (*AppHooks, error) {
 	var answering sync.WaitGroup
 	defer answering.Wait()
 	opening, opened := context.WithCancel(ctx)
@@ -41,7 +41,7 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*AppHooks, er
 			requestlog.SkipLogging(w)
 			server.WriteText(w, http.StatusServiceUnavailable, starting.Error())
 		})
-		probes := s.Probes(readiness.Operator, nil, scrape)
+		probes := s.NewProbeHandler(readiness.Operator, nil, scrape)
 		probes.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
 		_ = httpservice.ServeUntil(opening, httpservice.NewHTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
 	})
@@ -56,7 +56,7 @@ const slowOpening = 250 * time.Millisecond
 func (s *Server) listenPrivately(own *AppHooks) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {
-		private := httpservice.NewHTTPServer(httpservice.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
+		private := httpservice.NewHTTPServer(httpservice.NoStoreByDefault(s.NewProbeHandler(readiness.Operator, metrics, next)), s.Log)
 		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return httpservice.ServeUntil(ctx, private, l, 0, s.Log) })
 		return private
 	}

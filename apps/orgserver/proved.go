@@ -24,18 +24,18 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// WithKeyVerification wraps an Opener so that it runs only once the organisation's verified record lists the server's signing
+// WithKeyVerification wraps an OpenAppFunc so that it runs only once the organisation's verified record lists the server's signing
 // key. Until then, requests get status 503.
 //
 // The wrapper also sets Server.Resolver and counts public requests. A positive requestsPerSecond limits each client address to that
-// many requests per second. From the wrapped Opener's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and
+// many requests per second. From the wrapped OpenAppFunc's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and
 // Describe.
-func WithKeyVerification(open Opener, requestsPerSecond float64) Opener {
+func WithKeyVerification(open OpenAppFunc, requestsPerSecond float64) OpenAppFunc {
 	return (&proved{openRole: open, rate: requestsPerSecond}).open
 }
 
 type proved struct {
-	openRole Opener
+	openRole OpenAppFunc
 	rate     float64
 	parts    atomic.Pointer[AppHooks] // nil until openRole has succeeded
 	waiting  atomic.Pointer[error]    // the reason why the application is not open yet
@@ -93,7 +93,7 @@ func (p *proved) front(s *Server) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		return promhttp.InstrumentHandlerCounter(requests, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			s.Clients.WarnIfUntrustedProxy(r, s.Log)
-			if wait := rates.Take(s.Clients.Source(r), 1, time.Now()); wait > 0 {
+			if wait := rates.Take(s.Clients.Identify(r), 1, time.Now()); wait > 0 {
 				w.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
 				server.WriteText(w, http.StatusTooManyRequests, "too many requests from this address")
 				return

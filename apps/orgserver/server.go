@@ -48,12 +48,12 @@ type AppHooks struct {
 	Admin http.Handler // serves the admin socket: see package adminrpc
 }
 
-// Opener opens an application's data, and returns its handlers. The context is cancelled when the server stops.
-type Opener func(context.Context, *Server) (*AppHooks, error)
+// OpenAppFunc opens an application's data, and returns its handlers. The context is cancelled when the server stops.
+type OpenAppFunc func(context.Context, *Server) (*AppHooks, error)
 
 // Open opens the application. It returns the application's handlers and hooks, combined with those common to all organisations'
 // servers. The public address serves no metrics, because they would reveal when customers are active.
-func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
+func (s *Server) Open(ctx context.Context, open OpenAppFunc) (*server.Parts, error) {
 	if err := s.Registries.open(s.Listener.DataDir(), s.Metrics, s.Log); err != nil {
 		return nil, err
 	}

@@ -155,7 +155,7 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	c.visit("GET", "/", "€62.00", "4 purchases, including 1 from", "also includes 1 other file.")
 }
 
-func TestDecliningToShareMobileNumberKeepsSession(t *testing.T) {
+func TestSessionContinuesIfCustomerWithholdsPhoneNumber(t *testing.T) {
 	c := newCustomer(t)
 	c.connect("/ask-records", "Your purchases")
 
@@ -183,7 +183,7 @@ func TestPurchaseTimesOutOnStalledVault(t *testing.T) {
 	}
 }
 
-func TestFirstRequestedMonth(t *testing.T) {
+func TestShopAsksForTheLastTwelveMonths(t *testing.T) {
 	if got := FirstRequestedMonth(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
 		t.Errorf("Since(31 March 2027) = %s, want 2026-04", got)
 	}

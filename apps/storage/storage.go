@@ -63,9 +63,9 @@ type Rows interface {
 	Close() error
 }
 
-// Reconnector is implemented by a Rows that uses a database server. After a failover or a restore, that server may lack committed
+// ReconnectingStore is implemented by a Rows that uses a database server. After a failover or a restore, that server may lack committed
 // writes.
-type Reconnector interface {
+type ReconnectingStore interface {
 	// Generation returns a counter that increases whenever the database server may have changed, so that the gate can check for
 	// lost writes. The counter increases with each new connection, and when a different server responds behind a connection
 	// pooler. The increase happens before any read from the new server returns, and before an Update or Snapshot on that server
@@ -136,8 +136,8 @@ type HeartbeatStore interface {
 	WriteHeartbeat(ctx context.Context, owner, text string) error
 }
 
-// LocalBlobs is implemented by a Blobs on a local disk, which gates on other machines may be unable to reach.
-type LocalBlobs interface {
+// LocalBlobStore is implemented by a Blobs on a local disk, which gates on other machines may be unable to reach.
+type LocalBlobStore interface {
 	// ID returns a random identifier that is stored with the blobs. The first call creates it.
 	ID(ctx context.Context) (string, error)
 }

@@ -79,9 +79,9 @@ type KeyValue[V any] struct {
 	Value V
 }
 
-// Scan returns at most limit rows with the prefix, whose keys are greater than prefix+afterKey. If beforeKey is not empty, the keys
+// ScanRows returns at most limit rows with the prefix, whose keys are greater than prefix+afterKey. If beforeKey is not empty, the keys
 // must also be less than prefix+beforeKey.
-func Scan[V any](t *Txn, prefix, afterKey, beforeKey string, limit int) (rows []KeyValue[V]) {
+func ScanRows[V any](t *Txn, prefix, afterKey, beforeKey string, limit int) (rows []KeyValue[V]) {
 	if t.err != nil {
 		return nil
 	}

@@ -121,7 +121,7 @@ func TestUnknownHostNameOrPathIsRejected(t *testing.T) {
 }
 
 // The subtests share one host, because New compresses all files, which is slow.
-func TestStaticFiles(t *testing.T) {
+func TestStaticFilesAreServedWithCorrectHeaders(t *testing.T) {
 	h := newHost(t, LocalHostname, "xz")
 	t.Run("are served as listed", func(t *testing.T) { checkDigestsAndCompression(t, h) })
 	t.Run("have their types", func(t *testing.T) { checkContentTypes(t, h) })
@@ -163,7 +163,7 @@ func checkContentTypes(t *testing.T, h *Host) {
 }
 
 // staticImports follows imports and re-exports, even if they form a cycle. It skips dynamic imports, comments and strings.
-func TestStaticImports(t *testing.T) {
+func TestImportScanFindsOnlyStaticImports(t *testing.T) {
 	got := staticImports(map[string][]byte{
 		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +
 			"export const lazy = () => import('./lazy.js');\nexport const name = './no.js';\n"),

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestOfferListEndpoint(t *testing.T) {
+func TestHostServesOfferList(t *testing.T) {
 	h := newHost(t, LocalHostname, "xz")
 	empty := get(h, LocalHostname+offers.Path)
 	if want := `{"v":1,"companies":[]}`; empty.Body.String() != want {

@@ -197,7 +197,7 @@ func TestUnsignedBadDataIsNotReportedAsMisbehaviour(t *testing.T) {
 }
 
 // The audit reaches the end of the log even if the first of two nodes is faulty.
-func TestAuditFailsOverFromFaultyNode(t *testing.T) {
+func TestAuditUsesAnotherNodeIfOneIsFaulty(t *testing.T) {
 	t.Parallel()
 	f, bad := newFixture(t), rogue.NewNode()
 	defer bad.Close()

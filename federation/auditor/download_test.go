@@ -62,7 +62,7 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 // tiles.
 func TestAuditFetchesTilesConcurrentlyOnHighLatencyLink(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		r := rogue.New()
 		r.AppendFillerLeaves(40 * tileWidth)

@@ -89,7 +89,7 @@ func TestCorruptStoredCheckpointProducesNoEvidence(t *testing.T) {
 
 // Without the old key, the auditor cannot distinguish a fork from local damage, so it approves nothing and writes no evidence.
 // Once the old key is trusted again, it reports the fork.
-func TestForkDuringMissedKeyRotationIsRejected(t *testing.T) {
+func TestForkIsRejectedEvenIfAuditorLacksOldKey(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	formerKey := f.VerifierKey()

@@ -61,7 +61,7 @@ func (m *mirror) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	if log.Root() != c.Root {
 		return s, m.errDamagedLeaves(c.Size)
 	}
-	hashes, err := log.ProveLeaf(c.Size-1, m)
+	hashes, err := log.ProveInclusion(c.Size-1, m)
 	if err != nil {
 		return s, err
 	}

@@ -28,12 +28,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-var seeds = flag.Int("seeds", 6, "how many histories TestAuditorMatchesInMemoryReplayUnderFaults tries")
+var seeds = flag.Int("seeds", 6, "how many histories TestAuditorAgreesWithSimpleReplayDespiteFaults tries")
 
 // The on-disk auditor and the in-memory audit.Replay process the same logs. The auditor also suffers crashes, restores, a full
 // disk and corrupt rows. It must approve every honest checkpoint, whose map roots come from an independent InMemoryMap. Each history
 // ends in misbehaviour, which both must report with the same message.
-func TestAuditorMatchesInMemoryReplayUnderFaults(t *testing.T) {
+func TestAuditorAgreesWithSimpleReplayDespiteFaults(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -157,7 +157,7 @@ func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 }
 
 // An OS error may be transient, so the rewind is retried. A missing file is permanent, so the auditor falls back to a full audit.
-func TestStateRewindRetriesOSErrorsButNotMissingFiles(t *testing.T) {
+func TestRewindIsRetriedOnlyAfterTransientError(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{leavesFile, stateDir, auditedFile} {
 		for _, returns := range []bool{true, false} {
@@ -187,7 +187,7 @@ func TestStateRewindRetriesOSErrorsButNotMissingFiles(t *testing.T) {
 	}
 }
 
-func TestTransientErrorDoesNotAdviseRemovingOldLog(t *testing.T) {
+func TestTransientErrorIncludesNoAdvice(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{errFormerFile(syscall.EMFILE), syscall.ENOSPC} {
 		if got := adviseOnFormer(err, "data/former"); got.Error() != err.Error() {
@@ -197,7 +197,7 @@ func TestTransientErrorDoesNotAdviseRemovingOldLog(t *testing.T) {
 }
 
 // An auditor of the whole zone keeps all countries' logs in one data directory.
-func TestPreRestoreLogIsFoundDespiteUnrelatedCorruptLog(t *testing.T) {
+func TestFormerLogIsFoundEvenIfAnotherIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.Seal(), nil, "")

@@ -97,7 +97,7 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 
 // Deleting auditedFile is the documented way to restart an audit. The state is then ahead of the audit, which must not be
 // reported as damage.
-func TestStateAheadOfAuditIsDiscarded(t *testing.T) {
+func TestRestartedAuditReportsNoDamage(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)
@@ -204,7 +204,7 @@ func TestSuspectedViolationIsConfirmedAfterRestart(t *testing.T) {
 }
 
 // Damage to the stored leaves, before or among the suspect ones, is reported as a local fault and produces no evidence.
-func TestCorruptLocalLeavesDoNotConfirmSuspectedViolation(t *testing.T) {
+func TestLocalDamageIsNotEvidenceOfViolation(t *testing.T) {
 	t.Parallel()
 	for _, damaged := range []int{100, tileWidth + 7} {
 		f := newFixture(t)

@@ -25,7 +25,7 @@ func boardOf(threshold int, members string) *Board {
 	return b
 }
 
-func TestBoardValidation(t *testing.T) {
+func TestInvalidBoardIsRejected(t *testing.T) {
 	for name, test := range map[string]struct {
 		board       *Board
 		testNetwork bool
@@ -73,7 +73,7 @@ func publishedZone(t *testing.T) *federation.Zone {
 	return zone
 }
 
-func TestMissingSignatures(t *testing.T) {
+func TestProposalReportsWhoMustStillSign(t *testing.T) {
 	base := publishedZone(t)
 	for name, test := range map[string]struct {
 		board   *Board

@@ -76,7 +76,7 @@ func (s *textLines) addCountries(cs federation.Countries) {
 		s.add("test network: yes")
 	}
 	s.add("required cosignatures: %s, %s",
-		text.Plural(cs.Quorum.Witnesses, "witness", "witnesses"), text.Plural(cs.Quorum.Auditors, "auditor", "auditors"))
+		text.CountWithNoun(cs.Quorum.Witnesses, "witness", "witnesses"), text.CountWithNoun(cs.Quorum.Auditors, "auditor", "auditors"))
 	for _, a := range cs.Auditors {
 		s.add("auditor: %s at %s", a.Key, a.URL)
 	}

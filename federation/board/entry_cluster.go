@@ -18,8 +18,8 @@ import (
 
 // This file builds a CountryChangeRequest from the operator's configuration files and the responses of the running nodes.
 
-// CountryChangeRequestEnv holds the dependencies that the caller supplies for building a CountryChangeRequest.
-type CountryChangeRequestEnv struct {
+// CountryRequestDependencies holds the dependencies that the caller supplies for building a CountryChangeRequest.
+type CountryRequestDependencies struct {
 	Say   func(format string, args ...any) // reports a warning or progress
 	Retry time.Duration                    // how long to wait for a leader
 	Keys  *keyring.Keyring
@@ -41,19 +41,19 @@ type NodeConfig struct {
 // ReadNodeFunc reads the configuration file of a node.
 type ReadNodeFunc func(path string) (NodeConfig, error)
 
-// CountryChangeRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses
+// CountryRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses
 // of its endpoints.
-type CountryChangeRequestBuilder struct {
-	env     CountryChangeRequestEnv
+type CountryRequestBuilder struct {
+	env     CountryRequestDependencies
 	dir     string
 	voter   NodeConfig       // a node that has the checkpoint key
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// NewCountryChangeRequestBuilder reads the node configuration files in nodeConfigDir. If entry has no endpoints, it fills them in
+// NewCountryRequestBuilder reads the node configuration files in nodeConfigDir. If entry has no endpoints, it fills them in
 // from those files.
-func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federation.Country, nodeConfigDir string,
-	readNode ReadNodeFunc) (*CountryChangeRequestBuilder, error) {
+func NewCountryRequestBuilder(env CountryRequestDependencies, entry *federation.Country, nodeConfigDir string,
+	readNode ReadNodeFunc) (*CountryRequestBuilder, error) {
 	files, _ := fs.Glob(os.DirFS(nodeConfigDir), "*/node.yaml")
 	var voter NodeConfig
 	var nodes []NodeConfig
@@ -76,12 +76,12 @@ func NewCountryChangeRequestBuilder(env CountryChangeRequestEnv, entry *federati
 	if len(entry.Endpoints) == 0 {
 		entry.Endpoints = defaultEndpoints(env, nodes)
 	}
-	return &CountryChangeRequestBuilder{env: env, dir: nodeConfigDir, voter: voter}, nil
+	return &CountryRequestBuilder{env: env, dir: nodeConfigDir, voter: voter}, nil
 }
 
 // warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen if one of them is a
 // removed node, whose outdated configuration still lists it as a voter.
-func warnOfOtherCheckpointKeys(env CountryChangeRequestEnv, voter NodeConfig, nodes []NodeConfig) {
+func warnOfOtherCheckpointKeys(env CountryRequestDependencies, voter NodeConfig, nodes []NodeConfig) {
 	for _, n := range nodes {
 		if !n.ListedAsVoter || n.CheckpointKey == voter.CheckpointKey {
 			continue
@@ -98,7 +98,7 @@ func warnOfOtherCheckpointKeys(env CountryChangeRequestEnv, voter NodeConfig, no
 
 // defaultEndpoints returns the URLs of the listed voters and the read replicas. If no node is a listed voter, it returns the URLs
 // of all nodes.
-func defaultEndpoints(env CountryChangeRequestEnv, nodes []NodeConfig) (urls []string) {
+func defaultEndpoints(env CountryRequestDependencies, nodes []NodeConfig) (urls []string) {
 	anyListed := slices.ContainsFunc(nodes, func(n NodeConfig) bool { return n.ListedAsVoter })
 	for _, n := range nodes {
 		if anyListed && !n.ListedAsVoter && !n.Replica {

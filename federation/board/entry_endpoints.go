@@ -82,14 +82,14 @@ func (a endpointAnswer) unconfirmedError() error {
 
 // QueryEndpoints asks each endpoint which registry and log it serves. Without a call to QueryEndpoints, the entry gets the
 // registry's first log and the keys of its first policy.
-func (c *CountryChangeRequestBuilder) QueryEndpoints(ctx context.Context, urls []string) (err error) {
+func (c *CountryRequestBuilder) QueryEndpoints(ctx context.Context, urls []string) (err error) {
 	c.answers, err = askEndpoints(ctx, c.env, urls)
 	return err
 }
 
-// askEndpoints queries all endpoints concurrently. It retries for up to CountryChangeRequestEnv.Retry, until a leader confirms
+// askEndpoints queries all endpoints concurrently. It retries for up to CountryRequestDependencies.Retry, until a leader confirms
 // that the reported log is current.
-func askEndpoints(ctx context.Context, env CountryChangeRequestEnv, urls []string) ([]endpointAnswer, error) {
+func askEndpoints(ctx context.Context, env CountryRequestDependencies, urls []string) ([]endpointAnswer, error) {
 	var earlier error // the previous round's error
 	var ended error   // kept across rounds: the node that reported a restore may go down
 	deadline := time.Now().Add(env.Retry)
@@ -129,7 +129,7 @@ func askEndpoints(ctx context.Context, env CountryChangeRequestEnv, urls []strin
 
 // askEndpoint queries one endpoint, and checks that the log which it reports is current. A restored node keeps reporting the old
 // log until the first leader starts the new one.
-func askEndpoint(ctx context.Context, env CountryChangeRequestEnv, url string) endpointAnswer {
+func askEndpoint(ctx context.Context, env CountryRequestDependencies, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
 	a.who, a.err = describe(ctx, env, url)
 	if a.who.RestorePending != nil && *a.who.RestorePending {
@@ -154,7 +154,7 @@ func askEndpoint(ctx context.Context, env CountryChangeRequestEnv, url string) e
 
 // presentOrigin returns the origin of the log that a registry currently signs. The read is linearizable, so it waits for a
 // leader.
-func presentOrigin(ctx context.Context, env CountryChangeRequestEnv, url string) (string, error) {
+func presentOrigin(ctx context.Context, env CountryRequestDependencies, url string) (string, error) {
 	c, err := env.Client(url, client.Options{Timeout: endpointTimeout, Retry: endpointTimeout, Consistency: wire.Linearizable})
 	if err != nil {
 		return "", err
@@ -183,7 +183,7 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 
 // acceptUnconfirmed downgrades a failure to confirm the log to a warning if two conditions hold: the only cause is that the
 // registry is unavailable, and some node reports that no restore is pending.
-func acceptUnconfirmed(env CountryChangeRequestEnv, answers []endpointAnswer, unconfirmed error) error {
+func acceptUnconfirmed(env CountryRequestDependencies, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {
 		if a.unconfirmed != nil && !errors.Is(a.unconfirmed, registry.Unavailable) {
@@ -217,7 +217,7 @@ func timelineOf(who wire.Registry) uint64 {
 
 // latestTimeline returns the highest timeline number that a country's endpoints report. They can differ, because a node from
 // before a restore may still be running.
-func latestTimeline(env CountryChangeRequestEnv, country registry.Country, answers []endpointAnswer) uint64 {
+func latestTimeline(env CountryRequestDependencies, country registry.Country, answers []endpointAnswer) uint64 {
 	var timelines []uint64
 	for _, a := range answers {
 		if a.err == nil && a.who.Country == country {
@@ -235,9 +235,9 @@ func latestTimeline(env CountryChangeRequestEnv, country registry.Country, answe
 	return 0
 }
 
-// CheckEndpoints checks each endpoint against entry, and reports the results through CountryChangeRequestEnv.Say. Problems are
+// CheckEndpoints checks each endpoint against entry, and reports the results through CountryRequestDependencies.Say. Problems are
 // only warnings, because the nodes may be started later.
-func (c *CountryChangeRequestBuilder) CheckEndpoints(ctx context.Context, entry federation.Country) {
+func (c *CountryRequestBuilder) CheckEndpoints(ctx context.Context, entry federation.Country) {
 	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup
 	for i, a := range c.answers {
@@ -258,7 +258,7 @@ func (c *CountryChangeRequestBuilder) CheckEndpoints(ctx context.Context, entry 
 	}
 }
 
-func checkEndpoint(ctx context.Context, env CountryChangeRequestEnv, entry federation.Country, a endpointAnswer) error {
+func checkEndpoint(ctx context.Context, env CountryRequestDependencies, entry federation.Country, a endpointAnswer) error {
 	if rest, plain := strings.CutPrefix(a.url, "http://"); a.err != nil && plain {
 		if _, err := describe(ctx, env, "https://"+rest); err == nil {
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
@@ -304,7 +304,7 @@ func isGuarded(ctx context.Context, url string) bool {
 	return cause.Of(err) == cause.AddressNotPublic
 }
 
-func describe(ctx context.Context, env CountryChangeRequestEnv, url string) (wire.Registry, error) {
+func describe(ctx context.Context, env CountryRequestDependencies, url string) (wire.Registry, error) {
 	c, err := env.Client(url, client.Options{Timeout: endpointTimeout})
 	if err != nil {
 		return wire.Registry{}, err

@@ -60,7 +60,7 @@ func TestEndpointQueryFailsWithoutLeader(t *testing.T) {
 	}))
 	defer node.Close()
 
-	answers, err := askEndpoints(ctx, CountryChangeRequestEnv{Client: client.New}, []string{node.URL})
+	answers, err := askEndpoints(ctx, CountryRequestDependencies{Client: client.New}, []string{node.URL})
 	if !errors.Is(err, registry.Unavailable) {
 		t.Errorf("got %v and %+v: expected that the log is not confirmed", err, answers)
 	}

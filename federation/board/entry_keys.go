@@ -20,7 +20,7 @@ import (
 
 // AddKeys adds the country code, the log key and the accreditation keys to the entry. newOperatorKey names the new
 // operator's key in a takeover, and is otherwise empty.
-func (c *CountryChangeRequestBuilder) AddKeys(ctx context.Context, entry *CountryChangeRequest, newOperatorKey string) (err error) {
+func (c *CountryRequestBuilder) AddKeys(ctx context.Context, entry *CountryChangeRequest, newOperatorKey string) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(c.dir)
 
@@ -62,7 +62,7 @@ func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) 
 
 // addFounderKeys adds the country code and the accreditation keys for the original operator, whose files include the registry's
 // first policy. It returns the log's timeline number.
-func addFounderKeys(ctx context.Context, env CountryChangeRequestEnv, entry *CountryChangeRequest, voter NodeConfig, own []jws.Multikey,
+func addFounderKeys(ctx context.Context, env CountryRequestDependencies, entry *CountryChangeRequest, voter NodeConfig, own []jws.Multikey,
 	answers []endpointAnswer) (timeline uint64, _ error) {
 	first, err := readFirstPolicy(voter.Policy)
 	if err != nil {
@@ -76,7 +76,7 @@ func addFounderKeys(ctx context.Context, env CountryChangeRequestEnv, entry *Cou
 }
 
 func readFirstPolicy(path string) (*registry.Policy, error) {
-	text, err := input.ReadStatement(path)
+	text, err := input.ReadSignedStatement(path)
 	if err != nil {
 		return nil, errtag.Usage(err)
 	}
@@ -85,7 +85,7 @@ func readFirstPolicy(path string) (*registry.Policy, error) {
 
 // addSuccessorKeys adds the country code and the accreditation keys for an operator who is taking over the country, or has
 // already done so. It returns the log's timeline number.
-func addSuccessorKeys(ctx context.Context, env CountryChangeRequestEnv, entry *CountryChangeRequest, voter NodeConfig, successor string,
+func addSuccessorKeys(ctx context.Context, env CountryRequestDependencies, entry *CountryChangeRequest, voter NodeConfig, successor string,
 	own []jws.Multikey, answers []endpointAnswer) (timeline uint64, _ error) {
 	key, _, err := env.Keys.ResolvePublicKey(successor)
 	if err != nil {
@@ -119,7 +119,7 @@ func addSuccessorKeys(ctx context.Context, env CountryChangeRequestEnv, entry *C
 // hasTakenOver reports whether this operator has already taken over: its host is in an earlier log's origin, or it has signed a
 // policy. Finding the operator's key in the policy is not enough, because the previous operator may have listed that key as a
 // spare.
-func hasTakenOver(ctx context.Context, env CountryChangeRequestEnv, root policyRoot, voter NodeConfig, who wire.Registry,
+func hasTakenOver(ctx context.Context, env CountryRequestDependencies, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }
 	if slices.ContainsFunc(who.FormerCheckpoints, isOwn) {

@@ -58,7 +58,7 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 // earlier policies listed. If the current policy cannot be verified, the country keeps its keys in the root zone. addPolicyKeys
 // trusts only a chain of signed policies. An attacker who controls one node therefore cannot add a key to the root zone, or break
 // all lookups by removing one.
-func addPolicyKeys(ctx context.Context, env CountryChangeRequestEnv, entry *CountryChangeRequest, root policyRoot, timeline uint64,
+func addPolicyKeys(ctx context.Context, env CountryRequestDependencies, entry *CountryChangeRequest, root policyRoot, timeline uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
 		hasNothingNew := root.first != nil && a.who.Policy.Version <= root.first.Version
@@ -120,7 +120,7 @@ func droppedKeys(chain []acceptedPolicy) (dropped []string) {
 // checkClaims compares the accreditation keys that the endpoints report with those in the verified chain, and warns of
 // differences. It returns false if an endpoint on the current timeline reports a policy that is newer than the chain and has
 // different keys.
-func checkClaims(env CountryChangeRequestEnv, chain []acceptedPolicy, timeline uint64, answers []endpointAnswer) (isCurrent bool) {
+func checkClaims(env CountryRequestDependencies, chain []acceptedPolicy, timeline uint64, answers []endpointAnswer) (isCurrent bool) {
 	newest := chain[len(chain)-1]
 	isCurrent = true
 
@@ -149,7 +149,7 @@ func checkClaims(env CountryChangeRequestEnv, chain []acceptedPolicy, timeline u
 // warnOfUnknownKeys warns about each key in the newest policy that is not in the operator's files, because an attacker may have
 // added it using a stolen key. The entry keeps such keys, because resolvers reject a country whose entry lacks a key of its
 // policy.
-func warnOfUnknownKeys(env CountryChangeRequestEnv, root policyRoot, chain []acceptedPolicy) {
+func warnOfUnknownKeys(env CountryRequestDependencies, root policyRoot, chain []acceptedPolicy) {
 	known := root.own
 	if root.first != nil {
 		known = slices.Concat(known, root.first.Accreditation)
@@ -188,7 +188,7 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 
 // longestPolicyChain fetches the policies from each endpoint on the given timeline, and returns the longest chain that verifies
 // from root. The chain may be empty.
-func longestPolicyChain(ctx context.Context, env CountryChangeRequestEnv, root policyRoot, timeline uint64,
+func longestPolicyChain(ctx context.Context, env CountryRequestDependencies, root policyRoot, timeline uint64,
 	answers []endpointAnswer) ([]acceptedPolicy, error) {
 	longest := root.chain()
 	signed := map[uint64]string{} // by version
@@ -223,7 +223,7 @@ func longestPolicyChain(ctx context.Context, env CountryChangeRequestEnv, root p
 }
 
 // fetchPolicies returns an endpoint's unverified history of policies, oldest first.
-func fetchPolicies(ctx context.Context, env CountryChangeRequestEnv, url string, country registry.Country) ([]proof.Entry, error) {
+func fetchPolicies(ctx context.Context, env CountryRequestDependencies, url string, country registry.Country) ([]proof.Entry, error) {
 	c, err := env.Client(url, client.Options{Timeout: endpointTimeout})
 	if err != nil {
 		return nil, err

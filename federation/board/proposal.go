@@ -35,11 +35,11 @@ type Proposal struct {
 	Board     *Board               `json:"board,omitzero"` // nil if the root file is unchanged
 	Countries federation.Countries `json:"countries"`
 
-	Signatures map[jws.Multikey]Signatures `json:"signatures"`
+	Signatures map[jws.Multikey]MemberSignatures `json:"signatures"`
 }
 
-// Signatures are one member's signatures of the two files that the board signs.
-type Signatures struct {
+// MemberSignatures are one member's signatures of the two files that the board signs.
+type MemberSignatures struct {
 	Root    []byte `json:"root,omitzero"`
 	Targets []byte `json:"targets,omitzero"`
 }
@@ -283,7 +283,7 @@ func (p *Proposal) Sign(currentZone *federation.Zone, key jws.Signer, now time.T
 		return registry.Errorf(registry.Forbidden, "the key %s belongs to no member of the board", public)
 	}
 
-	var s Signatures
+	var s MemberSignatures
 	d, _ := p.drafts(currentZone)
 	s.Targets, err = key.Sign(canonical(d.targets))
 	if err == nil && d.root != nil {
@@ -291,7 +291,7 @@ func (p *Proposal) Sign(currentZone *federation.Zone, key jws.Signer, now time.T
 	}
 
 	if p.Signatures == nil {
-		p.Signatures = map[jws.Multikey]Signatures{}
+		p.Signatures = map[jws.Multikey]MemberSignatures{}
 	}
 	p.Signatures[public] = s
 	return err

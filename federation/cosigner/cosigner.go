@@ -25,9 +25,9 @@ import (
 
 // Env holds the settings and dependencies of a witness or auditor server.
 type Env struct {
-	Data     string            // data directory
-	Cosigner *witness.Cosigner // nil for an auditor of one registry that does not cosign
-	Marker   server.MarkerFile // written when the server first cosigns for a non-test country
+	Data     string                  // data directory
+	Cosigner *witness.Cosigner       // nil for an auditor of one registry that does not cosign
+	Marker   server.FirstStartMarker // written when the server first cosigns for a non-test country
 
 	// The logs to cosign come from TrustFile, or from Zone if TrustFile is nil. Zone.Dir is set automatically.
 	TrustFile *pemfile.WatchedFile[*proof.Trust]

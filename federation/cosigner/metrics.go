@@ -33,7 +33,7 @@ func causeOf(err error) string {
 }
 
 // collect adds metrics for the most recent audits. The label "country" is empty when auditing a single registry.
-func (r *watchedLogs) collect(s metric.Scrape) {
+func (r *watchedLogs) collect(s metric.SampleWriter) {
 	for code, a := range r.lastAudits() {
 		country := string(code)
 		s.Gauge("dcann_audit_leaves", "Leaves of a log that keep the rules.", float64(a.progress.Audited), "country", country)

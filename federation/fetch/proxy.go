@@ -70,7 +70,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		return conn, nil
 	}
 
-	all, err := outbound.LookupWithTimeout(ctx, r.direct.Resolver, host, port)
+	all, err := outbound.LookupHostWithTimeout(ctx, r.direct.Resolver, host, port)
 	if err != nil {
 		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
 			"use --proxy-by-name to let the proxy resolve it)", err)

@@ -14,7 +14,7 @@ import (
 )
 
 // When a host has several addresses, the transport skips an address that hangs, and avoids one that has responded with 503. The
-// second case relies on the first case's 503. The test replaces outbound.Lookup, so it does not run in parallel.
+// second case relies on the first case's 503. The test replaces outbound.LookupHost, so it does not run in parallel.
 func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 	serve := func(status int) string {
 		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
@@ -42,9 +42,9 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 	defer proxy.Close()
 
 	var addresses []string
-	original := outbound.Lookup
-	defer func() { outbound.Lookup = original }()
-	outbound.Lookup = func(context.Context, *net.Resolver, string, string) ([]string, error) { return addresses, nil }
+	original := outbound.LookupHost
+	defer func() { outbound.LookupHost = original }()
+	outbound.LookupHost = func(context.Context, *net.Resolver, string, string) ([]string, error) { return addresses, nil }
 
 	client := http.Client{Transport: newTransport(route{
 		direct:   &net.Dialer{Control: func(string, string, syscall.RawConn) error { return nil }},

@@ -119,7 +119,7 @@ func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 }
 
 // Collect adds the witness's metrics to a scrape.
-func (w *Witness) Collect(s metric.Scrape) {
+func (w *Witness) Collect(s metric.SampleWriter) {
 	for _, l := range w.trusted.Load().logs {
 		last := l.last.Load()
 		_, forked := l.dir.FindEvidence(audit.Fork)

@@ -106,7 +106,7 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 // Metrics returns a collector for the zone's metrics. Each metric has one value per signed file, distinguished by the label
 // "role".
 func Metrics(f *federation.Follower) metric.CollectorFunc {
-	return func(s metric.Scrape) {
+	return func(s metric.SampleWriter) {
 		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // no zone counts as expired
 		if zone := f.Zone(); zone != nil {
 			roles = zone.Roles[:]

@@ -106,11 +106,11 @@ func (f *bucketFixture) expectMessage(text string) {
 }
 
 // The backup is larger than uploadWindow, so part buffers are reused.
-func TestMultipartBackupRoundTripsThroughBucket(t *testing.T) {
+func TestLargeBackupCanBeUploadedAndReadBack(t *testing.T) {
 	content := make([]byte, uploadWindow+3*minPartSize)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 
-	for name, start := range map[string]func(testing.TB) string{"MinIO": storagetest.MinIO, "SeaweedFS": storagetest.StartS3} {
+	for name, start := range map[string]func(testing.TB) string{"MinIO": storagetest.StartMinIO, "SeaweedFS": storagetest.StartS3} {
 		t.Run(name, func(t *testing.T) {
 			f := newBucketFixture(t, start(t))
 
@@ -149,8 +149,8 @@ func TestMultipartBackupRoundTripsThroughBucket(t *testing.T) {
 	}
 }
 
-func TestBackupRecoveryWithS3ObjectLock(t *testing.T) {
-	endpoint := storagetest.MinIO(t)
+func TestLockedBackupIsRecoverableAfterDeletionOrOverwrite(t *testing.T) {
+	endpoint := storagetest.StartMinIO(t)
 	f := newBucketFixture(t, endpoint)
 	f.location = "s3://locked"
 	check(t, f.admin.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true}))
@@ -188,7 +188,7 @@ func TestBackupRecoveryWithS3ObjectLock(t *testing.T) {
 }
 
 func TestChangeFileCanBeStoredDuringFullBackupUpload(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	source := func(size int, meanwhile func()) BackupSource {
 		return sourceWith(Result{Series: "a", Timeline: ownTimeline, Index: 1}, func(w io.Writer) error {
 			_, err := w.Write(make([]byte, size))

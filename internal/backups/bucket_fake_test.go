@@ -43,7 +43,7 @@ func fakeBucket(t *testing.T, h http.HandlerFunc) *bucket {
 	return b
 }
 
-func TestProxy404IsTreatedAsOutageNotMissingObject(t *testing.T) {
+func TestNotFoundFromProxyIsTreatedAsOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		proxy := fakeBucket(t, http.NotFound)
 		if err := proxy.remove(t.Context(), "old.backup.age"); !errors.Is(err, registry.Unavailable) {
@@ -64,7 +64,7 @@ func TestProxy404IsTreatedAsOutageNotMissingObject(t *testing.T) {
 	})
 }
 
-func TestUploadPartSizeSupportsTwiceExpectedFileSize(t *testing.T) {
+func TestPartSizeLeavesRoomForFileToDouble(t *testing.T) {
 	for expected, want := range map[int64]int64{0: 8 << 20, 30e9: 8 << 20, 500e9: 96 << 20} {
 		if got := partSize(expected); got != want || got*s3.MaxParts < 2*expected {
 			t.Errorf("partSize(%d) = %d, want %d", expected, got, want)
@@ -166,7 +166,7 @@ func TestRestoreIgnoresUnencryptedFilesInBucket(t *testing.T) {
 	}
 }
 
-func TestSelectedBackupWithAgeSuffixMustBeEncrypted(t *testing.T) {
+func TestPlannedRestoreRejectsPlaintextNamedAsEncrypted(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "a-20260101T000000Z.backup.age")
 	check(t, os.WriteFile(path, []byte("rows"), 0o600))

@@ -23,7 +23,7 @@ import (
 )
 
 func TestBackupSurvivesTransientBucketErrors(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	content := make([]byte, minPartSize+1)
 	isComplete := func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }
 	isPart := func(r *http.Request) bool { return r.URL.Query().Has("partNumber") }
@@ -68,8 +68,8 @@ func TestBackupSurvivesTransientBucketErrors(t *testing.T) {
 	}
 }
 
-func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+func TestPermissionErrorIncludesReasonFromBucket(t *testing.T) {
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	stored := f.backups()[0]
 
@@ -89,7 +89,7 @@ func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
 
 // The service never responds. The job must give up after ShortRetry (30 seconds), which allows only one request.
 func TestChangeFileUploadTimesOutIfBucketStalls(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	var requests atomic.Int32
 	f.front.SetFault(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
 		requests.Add(1)
@@ -105,7 +105,7 @@ func TestChangeFileUploadTimesOutIfBucketStalls(t *testing.T) {
 }
 
 func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	f.env.Retry = new(time.Minute)
 	content := bytes.Repeat([]byte("rows"), 1<<20)
 	for range 2 {
@@ -152,7 +152,7 @@ func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 }
 
 func TestUnencryptedObjectWithAgeSuffixIsRejected(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	planted := "a-20200101T000000Z-" + ownTimeline.ID + ".backup.age"
 	check(t, f.admin.Put(t.Context(), "vault", "some/prefix/"+planted, partOf([]byte("planted"), func() {})))
@@ -168,7 +168,7 @@ func TestUnencryptedObjectWithAgeSuffixIsRejected(t *testing.T) {
 
 // The credentials lack the permission to query the bucket's region, so the client first signs for the wrong region.
 func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
 	f.front.SetFault(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -189,7 +189,7 @@ func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 
 // The server times out within minutes, so the deletion of expired files, which precedes the backup, must not retry for long.
 func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	for range 3 { // the two newest backups always stay until the next is stored
 		check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	}
@@ -216,7 +216,7 @@ func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 // Every second request fails, and the failures add up to more than the retry period. One page ends in the middle of an object's
 // versions.
 func TestListingResumesAtFailedPage(t *testing.T) {
-	f := newBucketFixture(t, storagetest.MinIO(t))
+	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	check(t, f.admin.EnableVersioning(t.Context(), "vault"))
 	const objects = 24
 	for i := range objects {

@@ -189,9 +189,9 @@ func (u *upload) request(limit time.Duration, do func(_ context.Context, alive f
 }
 
 // partOf returns a request body that runs the given callback on every read.
-func partOf(data []byte, alive func()) s3.Part {
+func partOf(data []byte, alive func()) s3.UploadPart {
 	sum := md5.Sum(data)
-	return s3.Part{
+	return s3.UploadPart{
 		SectionReader: io.NewSectionReader(watchedReader{bytes.NewReader(data), alive}, 0, int64(len(data))),
 		MD5:           base64.StdEncoding.EncodeToString(sum[:]),
 	}

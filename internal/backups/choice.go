@@ -27,7 +27,7 @@ type RestoreSelector struct {
 
 	// Backup is the path or URL of the selected backup. It is set when the restore of a gate or a connector is planned.
 	Backup     string
-	candidates []Backup // the backups of the last Plan, newest first
+	candidates []Backup // the backups of the last RestorePlan, newest first
 }
 
 // PlanDescription is a restore plan as shown to the operator. Lines returns the text output, and the value's exported fields are
@@ -35,10 +35,10 @@ type RestoreSelector struct {
 type PlanDescription interface{ Lines() []string }
 
 // PlanRestore lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
-func (ch *RestoreSelector) PlanRestore(ctx context.Context, seriesPrefix string, extraLocations ...string) (Plan, error) {
+func (ch *RestoreSelector) PlanRestore(ctx context.Context, seriesPrefix string, extraLocations ...string) (RestorePlan, error) {
 	catalog, err := ch.ListRestoreCandidates(ctx, append([]string{ch.Destination}, extraLocations...)...)
 	if err != nil {
-		return Plan{}, err
+		return RestorePlan{}, err
 	}
 
 	plan, err := catalog.FilterBySeriesPrefix(seriesPrefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
@@ -98,7 +98,7 @@ func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is like Input.Open. However, if Plan has selected the backup, Open uses Input.OpenFile, whose checks are stricter than
+// Open is like Input.Open. However, if RestorePlan has selected the backup, Open uses Input.OpenFile, whose checks are stricter than
 // those for a file that the operator has named.
 func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
@@ -140,7 +140,7 @@ type PlanSummary struct {
 }
 
 // Summarise describes a restore from b, one of the plan's backups. It warns about files that exist only as old object versions.
-func (p Plan) Summarise(env Env, b Backup, until time.Time) PlanSummary {
+func (p RestorePlan) Summarise(env Env, b Backup, until time.Time) PlanSummary {
 	o := PlanSummary{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
 

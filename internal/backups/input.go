@@ -134,7 +134,7 @@ func (in *Input) warnOfPlainFile(f File) {
 
 // sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and prints only a count of
 // the other unencrypted files. If the restore falls back to one of these, OpenFile warns about it.
-func (in *Input) sayWarnings(p Plan) {
+func (in *Input) sayWarnings(p RestorePlan) {
 	for _, warning := range p.Warnings {
 		in.Say("WARNING: %s", warning)
 	}
@@ -188,7 +188,7 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 
 // CheckCanDecrypt checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
 func (in *Input) CheckCanDecrypt(ctx context.Context, f File) error {
-	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
+	if err := in.LoadDecryptionKeys(); err != nil || len(in.keys) == 0 {
 		return err
 	}
 	if err := in.Read(ctx, f, func(io.Reader) error { return nil }); IsAccessError(err) || errors.Is(err, ErrNotEncrypted) {
@@ -197,9 +197,9 @@ func (in *Input) CheckCanDecrypt(ctx context.Context, f File) error {
 	return nil
 }
 
-// ReadKeys loads the keys from KeyFiles (--identity). It caches them, so the operator is prompted for a key or a passphrase only
+// LoadDecryptionKeys loads the keys from KeyFiles (--identity). It caches them, so the operator is prompted for a key or a passphrase only
 // once.
-func (in *Input) ReadKeys() error {
+func (in *Input) LoadDecryptionKeys() error {
 	if len(in.keys) > 0 {
 		return nil
 	}
@@ -216,7 +216,7 @@ func (in *Input) ReadKeys() error {
 
 // newReader returns a Reader for the stored content. On an error, it closes that content.
 func (in *Input) newReader(ctx context.Context, saved io.ReadCloser, size int64) (*Reader, error) {
-	if err := in.ReadKeys(); err != nil {
+	if err := in.LoadDecryptionKeys(); err != nil {
 		_ = saved.Close()
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 // NewestBackupPath picks the latest complete backup that is not dated in the future. Today is 5 January 2026. A file's name
 // contains the country, the node, the time and the timeline ID. That ID changes when a database is restored or recreated.
-func TestNewestBackupPathPicksLastGoodBackup(t *testing.T) {
+func TestNewestGoodBackupIsSelected(t *testing.T) {
 	const base = "registry-xa-n2-20260102T000000Z-aaaaaaaaaaaa-5.backup" // each case has this file and one other
 	tests := []struct {
 		name        string

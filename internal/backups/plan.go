@@ -20,8 +20,8 @@ type RestoreTarget struct {
 	Now      time.Time
 }
 
-// Plan lists the files of one timeline that a restore needs to reach a RestoreTarget.
-type Plan struct {
+// RestorePlan lists the files of one timeline that a restore needs to reach a RestoreTarget.
+type RestorePlan struct {
 	Catalog  Catalog // the catalog that the files were chosen from
 	Timeline Timeline
 	Backups  []Backup     // in the order to try them; never empty
@@ -35,7 +35,7 @@ type Plan struct {
 
 // PlanRestore chooses the timeline and the files for a restore. It returns an error rather than guess between timelines that
 // overlap in time.
-func (c Catalog) PlanRestore(target RestoreTarget) (p Plan, err error) {
+func (c Catalog) PlanRestore(target RestoreTarget) (p RestorePlan, err error) {
 	p.Catalog = c
 	all := c.Timelines()
 	switch {
@@ -55,7 +55,7 @@ func (c Catalog) PlanRestore(target RestoreTarget) (p Plan, err error) {
 	return p, err
 }
 
-func (p *Plan) takeTimeline(all []Timeline, id string) error {
+func (p *RestorePlan) takeTimeline(all []Timeline, id string) error {
 	i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id })
 	if i < 0 {
 		return Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, FormatTimelines(all))
@@ -64,7 +64,7 @@ func (p *Plan) takeTimeline(all []Timeline, id string) error {
 	return nil
 }
 
-func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
+func (p *RestorePlan) chooseTimeline(all []Timeline, until time.Time) error {
 	for _, t := range all {
 		if t.Owner != all[0].Owner {
 			return AmbiguousTimelineError(fmt.Sprintf("there are backups of both %s and %s", all[0].Owner, t.Owner), all)
@@ -129,7 +129,7 @@ func FormatTimelines(timelines []Timeline) string {
 
 // chooseBackups sorts a registry's backups by Raft index, so that the order does not depend on a clock. It sorts other
 // servers' backups by time.
-func (p *Plan) chooseBackups(all []Backup, target RestoreTarget) error {
+func (p *RestorePlan) chooseBackups(all []Backup, target RestoreTarget) error {
 	own := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
 		return b.Timeline != p.Timeline.ID || SeriesOwner(b.Series) != p.Timeline.Owner
 	})
@@ -159,7 +159,7 @@ func (p *Plan) chooseBackups(all []Backup, target RestoreTarget) error {
 
 // indexAfter returns the lowest Raft index among the files dated after t. All entries above that index were written after t. A
 // backup at exactly that index may still hold only entries from before t, because a backup is dated later than its last entry.
-func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
+func (p *RestorePlan) indexAfter(backups []Backup, t time.Time) uint64 {
 	lowest := uint64(math.MaxUint64)
 	for _, b := range backups {
 		if b.Index > 0 && b.Time.After(t) {
@@ -176,7 +176,7 @@ func (p *Plan) indexAfter(backups []Backup, t time.Time) uint64 {
 
 // warnOfRollback warns if the chosen backup has more entries than a later backup from the same node. That suggests a rollback,
 // although a wrong clock has the same effect.
-func (p *Plan) warnOfRollback() {
+func (p *RestorePlan) warnOfRollback() {
 	best := p.Backups[0]
 	for _, b := range p.Backups {
 		if b.Series == best.Series && b.isBehind(best) {
@@ -188,20 +188,20 @@ func (p *Plan) warnOfRollback() {
 }
 
 // SortBackups sorts p.Backups by descending Raft index. Call it again after filling in the index of a stale backup.
-func (p *Plan) SortBackups() {
+func (p *RestorePlan) SortBackups() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }
 
-// ReachableIndex returns the Raft index that a restore reaches from b by replaying the plan's change files.
-func (p Plan) ReachableIndex(b Backup) uint64 {
+// RaftIndexAfterReplay returns the Raft index that a restore reaches from b by replaying the plan's change files.
+func (p RestorePlan) RaftIndexAfterReplay(b Backup) uint64 {
 	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
 // PreferEncryptedBackup changes the first choice in p.Backups from an unencrypted to an encrypted backup, if change files bring the
 // encrypted one to the same recovery point.
-func (p *Plan) PreferEncryptedBackup() {
+func (p *RestorePlan) PreferEncryptedBackup() {
 	best := p.Backups[0]
-	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.ReachableIndex(b) >= best.Index })
+	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.RaftIndexAfterReplay(b) >= best.Index })
 	if i <= 0 || best.Index == 0 {
 		return
 	}
@@ -211,6 +211,6 @@ func (p *Plan) PreferEncryptedBackup() {
 	p.Backups = slices.Insert(p.Backups, 0, encrypted)
 }
 
-func (p *Plan) warn(format string, args ...any) {
+func (p *RestorePlan) warn(format string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }

@@ -149,7 +149,7 @@ func (n *retentionSimulation) mayExpire(file string) bool {
 func TestRetentionKeepsLastGoodBackupOfEachTimeline(t *testing.T) {
 	for seed := range 6 {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) { simulateRetention(t, seed) })
+			testkit.RunInVirtualTime(t, func(t *testing.T) { simulateRetention(t, seed) })
 		})
 	}
 }
@@ -228,7 +228,7 @@ func TestPruningIsSkippedIfTimelineIsUnknown(t *testing.T) {
 	}
 }
 
-func TestFutureDatedBackupIsExcludedFromLastBackupMetric(t *testing.T) {
+func TestMetricIgnoresBackupDatedInFuture(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline, offset: 400 * day}
 	m.mustBackUp(1)
 	if metric := lastbackup.Open(m.data).UnixSeconds(); metric != 0 {

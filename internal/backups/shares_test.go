@@ -80,7 +80,7 @@ func TestCommitRetriesWithNewNameAfterCollision(t *testing.T) {
 // If nobody reads its standard output, a backup must fail after stallLimit. After an interrupt, it must fail within cancelGrace.
 func TestBackupTimesOutWhenStdoutIsNotRead(t *testing.T) {
 	for interruptAfter, want := range map[time.Duration]time.Duration{day: stallLimit, time.Minute: time.Minute + cancelGrace} {
-		testkit.InVirtualTime(t, func(t *testing.T) {
+		testkit.RunInVirtualTime(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), interruptAfter)
 			defer cancel()
 			unread, stdout := io.Pipe()
@@ -97,7 +97,7 @@ func TestBackupTimesOutWhenStdoutIsNotRead(t *testing.T) {
 }
 
 func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		output := Output{Env: quiet, Dir: t.TempDir()}
 		j, err := output.newJob(sourceOf([]byte("rows"), Good, nil), 0)
 		check(t, err)
@@ -117,7 +117,7 @@ func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
 // hangs.
 func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		readDir = func(string) ([]os.DirEntry, error) {
 			<-t.Context().Done()
 			return nil, os.ErrDeadlineExceeded

@@ -50,7 +50,7 @@ func TestScratchDirectoryMustBeEmptyAndSeparate(t *testing.T) {
 }
 
 // The free space falls below the minimum once the copy exists. The test restore must then stop, and remove the copy.
-func TestLowDiskSpaceAbortsTestRestore(t *testing.T) {
+func TestTestRestoreStopsIfDiskIsNearlyFull(t *testing.T) {
 	r := newTestRestore(t.TempDir())
 	copied := filepath.Join(r.Dir, "copy")
 	r.free = func(string) (uint64, error) {
@@ -81,7 +81,7 @@ func TestScratchCopyIsKeptOnlyIfRestoreFinishes(t *testing.T) {
 	}
 }
 
-func TestUnattendedTestRestore(t *testing.T) {
+func TestTestRestoreRequiresRecentUsableBackup(t *testing.T) {
 	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {
 		point   time.Time

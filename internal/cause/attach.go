@@ -30,11 +30,11 @@ type withCause struct{ err, cause error }
 
 func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
-func (w *withCause) As(target any) bool { return AssignToErrorsAsTarget(w.cause, target) }
+func (w *withCause) As(target any) bool { return AsStoredCause(w.cause, target) }
 
-// AssignToErrorsAsTarget helps an error type that stores a cause to implement its own As method. storedCause
+// AsStoredCause helps an error type that stores a cause to implement its own As method. storedCause
 // may be nil. Only this package's lookups can find that cause: errors.As with any other target does not.
-func AssignToErrorsAsTarget(storedCause error, target any) bool {
+func AsStoredCause(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:
 		return errors.As(storedCause, target)

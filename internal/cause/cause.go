@@ -59,16 +59,16 @@ func (c Cause) Error() string {
 	return "status " + strconv.Itoa(status)
 }
 
-// Err returns c, or nil for an unknown cause.
-func (c Cause) Err() error {
+// ErrorOrNil returns c, or nil for an unknown cause.
+func (c Cause) ErrorOrNil() error {
 	if c == "" {
 		return nil
 	}
 	return c
 }
 
-// MoreSpecific returns the more specific one of two causes.
-func (c Cause) MoreSpecific(other Cause) Cause {
+// PickMoreSpecific returns the more specific one of two causes.
+func (c Cause) PickMoreSpecific(other Cause) Cause {
 	if c == "" || other.rank() < c.rank() {
 		return other
 	}
@@ -91,7 +91,7 @@ func Of(err error) Cause {
 	}
 
 	attached, _ := errors.AsType[Cause](err)
-	return attached.MoreSpecific(ofSystem(err))
+	return attached.PickMoreSpecific(ofSystem(err))
 }
 
 // FromRemoteCode converts a cause code received from another server into an error. It returns nil for a code that this release
@@ -116,7 +116,7 @@ func FromFormatArgs(args ...any) error {
 	var source error
 	for _, arg := range args {
 		err, _ := arg.(error)
-		if better := found.MoreSpecific(Of(err)); better != found {
+		if better := found.PickMoreSpecific(Of(err)); better != found {
 			found = better
 			source = err
 		}
@@ -125,5 +125,5 @@ func FromFormatArgs(args ...any) error {
 	if sent, ok := errors.AsType[remote](source); ok && sent.cause == found && ofSystem(source) != found {
 		return sent
 	}
-	return found.Err()
+	return found.ErrorOrNil()
 }

@@ -69,7 +69,7 @@ func TestUnknownOutcomeTakesPrecedenceOverOtherCauses(t *testing.T) {
 	}
 }
 
-func TestIsLocalOSErrorExcludesRemoteErrors(t *testing.T) {
+func TestRemoteErrorIsNotMistakenForLocalOne(t *testing.T) {
 	flatten := func(err error) error {
 		inner := registry.Errorf(registry.Unavailable, "%v", fmt.Errorf("ask: %w", err))
 		return cause.Timeout.Errorf("%v", grant.Errorf(grant.Paused, "%v", inner))

@@ -53,7 +53,7 @@ func IsLocalOSError(err error) bool {
 }
 
 func ofSystem(err error) Cause {
-	return ofCall(err).MoreSpecific(ofTLS(err)).MoreSpecific(ofNetwork(err))
+	return ofCall(err).PickMoreSpecific(ofTLS(err)).PickMoreSpecific(ofNetwork(err))
 }
 
 // ofCall returns the cause of a failed system call.

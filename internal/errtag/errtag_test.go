@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func TestHintsFindsTagsInWrappedAndJoinedErrors(t *testing.T) {
+func TestHintsAreFoundInNestedErrors(t *testing.T) {
 	noGrant := errtag.New("To see your grants: dcann grant list")
 	noLink := errtag.New("To see your links: dcann link list")
 	bothLive := errtag.New("To end both: dcann grant revoke %s")

@@ -2,7 +2,7 @@ package errtext
 
 import "testing"
 
-func TestShortenDialErrorsDropsRepeatedAddress(t *testing.T) {
+func TestShortenedDialErrorDoesNotRepeatAddress(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"registry http://10.0.0.1:1: dial tcp 10.0.0.1:1: connect: connection refused": "registry http://10.0.0.1:1: connection refused",

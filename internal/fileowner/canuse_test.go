@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDirectoryUsabilityCheck(t *testing.T) {
+func TestDirectoryIsUnusableIfParentIsFile(t *testing.T) {
 	home := t.TempDir()
 	if err := os.WriteFile(filepath.Join(home, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -16,7 +16,7 @@ func TestDirectoryUsabilityCheck(t *testing.T) {
 	}
 
 	for path, want := range map[string]bool{".": true, "new/wallet": true, "locked/wallet": true, "file/wallet": false} {
-		if got := CanUse(filepath.Join(home, path)); got != want {
+		if got := CanUseDir(filepath.Join(home, path)); got != want {
 			t.Errorf("CanUse(%s) = %t, want %t", path, got, want)
 		}
 	}

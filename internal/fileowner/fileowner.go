@@ -71,9 +71,9 @@ func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUse reports whether this user can see dir or could create it. If permissions hide dir, CanUse still returns true when the
+// CanUseDir reports whether this user can see dir or could create it. If permissions hide dir, CanUseDir still returns true when the
 // user owns a directory above it, because dir may then hold the user's files.
-func CanUse(dir string) bool {
+func CanUseDir(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {
 		info, err := os.Stat(path)

@@ -85,7 +85,7 @@ func TestServiceUserCanPublishZoneAfterRootUsedDirectory(t *testing.T) {
 	}
 }
 
-func TestUnreadableLockErrorSuggestsChown(t *testing.T) {
+func TestErrorSuggestsChownIfLockIsUnreadable(t *testing.T) {
 	dir := serviceDir(t)
 	must(t, os.WriteFile(filepath.Join(dir, ".lock"), nil, 0o600))
 	err := asService(func() error { return publish(dir, "the keeper's") })

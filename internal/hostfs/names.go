@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// ValidName reports whether this system can store a file below a directory under exactly this name, which may have slashes.
-func ValidName(name string) bool {
+// ValidRelativePath reports whether this system can store a file below a directory under exactly this name, which may have slashes.
+func ValidRelativePath(name string) bool {
 	if runtime.GOOS == "windows" && !validOnWindows(name) {
 		return false
 	}

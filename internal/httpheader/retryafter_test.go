@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestParseRetryAfter(t *testing.T) {
+func TestRetryAfterIsParsedAsSecondsOrDate(t *testing.T) {
 	const longest = math.MaxInt32 * time.Second
 	now := time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)
 

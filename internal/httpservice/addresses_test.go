@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCheckAddresses(t *testing.T) {
+func TestConflictingListenAddressesAreRejected(t *testing.T) {
 	t.Parallel()
 	const twice = "use the same address"
 	for pair, want := range map[[2]string]string{

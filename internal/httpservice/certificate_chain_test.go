@@ -37,7 +37,7 @@ func issueCertificate(t *testing.T, subject, issuer string, left time.Duration) 
 	return cert
 }
 
-func TestCertificateExpiryIncludesIssuingCA(t *testing.T) {
+func TestCertificateExpiresNoLaterThanItsIssuer(t *testing.T) {
 	leaf := issueCertificate(t, "leaf", "ca", time.Hour)
 	replaced := issueCertificate(t, "ca", "root", -time.Hour)
 	unrelated := issueCertificate(t, "other", "root", -time.Hour)

@@ -136,7 +136,7 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 
 // A server warns of a certificate that expires soon, is not currently valid, or does not match its key. The field "left" is the
 // time until expiry. Each certificate is valid for two hours, so one with three hours left is not valid yet.
-func TestCertificateWarnings(t *testing.T) {
+func TestExpiringOrInvalidCertificateCausesWarning(t *testing.T) {
 	t.Parallel()
 	c, certFile, keyFile := selfSigned(t)
 	steps := []struct {

@@ -133,7 +133,7 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 }
 
 // Loopback addresses and trusted proxies have no per-address connection limit, since many clients may be behind them.
-func TestExemptionsFromPerAddressConnectionLimit(t *testing.T) {
+func TestLoopbackAndProxiesAreExemptFromConnectionLimit(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 	tests := []struct {

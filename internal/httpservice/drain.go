@@ -14,12 +14,12 @@ import (
 // ErrStopping is the readiness error of a draining server.
 var ErrStopping = cause.Stopping.Errorf("the server is shutting down")
 
-// Drain is the first phase of a graceful shutdown. The server fails its readiness probe but keeps serving, so that load balancers
+// ShutdownDrain is the first phase of a graceful shutdown. The server fails its readiness probe but keeps serving, so that load balancers
 // remove it before its port closes. The zero value is not draining. A Drain is safe for concurrent use.
-type Drain struct{ begun atomic.Bool }
+type ShutdownDrain struct{ begun atomic.Bool }
 
 // Run begins to drain. It returns after delay, or when ctx is done.
-func (d *Drain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) {
+func (d *ShutdownDrain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) {
 	d.begun.Store(true)
 	if delay == 0 {
 		return
@@ -30,13 +30,13 @@ func (d *Drain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) 
 }
 
 // HasBegun reports whether Run was called. The server must then report ErrStopping.
-func (d *Drain) HasBegun() bool { return d.begun.Load() }
+func (d *ShutdownDrain) HasBegun() bool { return d.begun.Load() }
 
 // Handler closes each HTTP/1 connection after its next response, once the drain has begun. A TCP load balancer cannot move an
 // open connection, so the client might otherwise send a request just as the server closes. HTTP/2 solves this with GOAWAY.
 //
 // http.Server.SetKeepAlivesEnabled is no alternative: it closes idle connections at once, which can also lose a request.
-func (d *Drain) Handler(next http.Handler) http.Handler {
+func (d *ShutdownDrain) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if d.HasBegun() && r.ProtoMajor == 1 {
 			w.Header().Set("Connection", "close")
@@ -46,7 +46,7 @@ func (d *Drain) Handler(next http.Handler) http.Handler {
 }
 
 // Err returns ErrStopping once the drain has begun.
-func (d *Drain) Err() error {
+func (d *ShutdownDrain) Err() error {
 	if d.HasBegun() {
 		return ErrStopping
 	}

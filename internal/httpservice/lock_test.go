@@ -64,7 +64,7 @@ func TestUncleanExitIsReportedOnlyIfLockWasNotReleased(t *testing.T) {
 }
 
 // With umask 002, for example, a new data directory is group-writable. LockDir must remove that permission.
-func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
+func TestLockedDirectoryIsWritableOnlyByOwner(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for mode, want := range map[os.FileMode]os.FileMode{

@@ -38,8 +38,8 @@ func TrustFile(path string) ([]byte, error) {
 
 var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 
-// ReadStatement reads a file with one signed statement, which may have been broken into lines or put in quotes.
-func ReadStatement(path string) ([]byte, error) {
+// ReadSignedStatement reads a file with one signed statement, which may have been broken into lines or put in quotes.
+func ReadSignedStatement(path string) ([]byte, error) {
 	text, err := ReadFile(path, 2*registry.MaxStatement)
 	text = jws.Normalize([]byte(CleanToken(string(text))))
 	if len(text) == 0 && err == nil {

@@ -25,9 +25,9 @@ func NormaliseInt(userInput string) string {
 	return padded.ReplaceAllString(text, "$1$2")
 }
 
-// NormaliseAmount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it
+// NormaliseDecimalComma converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it
 // may be a thousands separator.
-func NormaliseAmount(userInput string) string {
+func NormaliseDecimalComma(userInput string) string {
 	return cents.ReplaceAllString(TrimSpaceAndQuotes(userInput), "$1.$2")
 }
 

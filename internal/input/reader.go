@@ -17,7 +17,7 @@ type Reader struct {
 	afterCR bool
 }
 
-func NewReader(r io.Reader) *Reader {
+func NewTextReader(r io.Reader) *Reader {
 	return &Reader{decoded: transform.NewReader(r, unicode.BOMOverride(transform.Nop))}
 }
 

@@ -33,7 +33,7 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := NewReader(iotest.OneByteReader(strings.NewReader(file))).ReadAll("f", 1<<20)
+			got, err := NewTextReader(iotest.OneByteReader(strings.NewReader(file))).ReadAll("f", 1<<20)
 			if string(got) != want || err != nil {
 				t.Errorf("%s with the line end %q: got %.40q, %v, want %.40q", name, end, got, err, want)
 			}
@@ -92,7 +92,7 @@ func TestUnsupportedUnicodeEncodingsAreRejected(t *testing.T) {
 	}
 }
 
-func TestTextDecoding(t *testing.T) {
+func TestDecodeTextRemovesBOMsAndCarriageReturns(t *testing.T) {
 	t.Parallel()
 
 	// Each key is a file's content, and its value is the decoded text.
@@ -127,7 +127,7 @@ func TestReadAllRejectsInputOverLimit(t *testing.T) {
 			_, err = io.WriteString(w, "more\r\n")
 		}
 	}()
-	if _, err := NewReader(endless).ReadAll("f", 100); err == nil || err.Error() != "f is too long: expected at most 100 bytes" {
+	if _, err := NewTextReader(endless).ReadAll("f", 100); err == nil || err.Error() != "f is too long: expected at most 100 bytes" {
 		t.Errorf("ReadAll of endless input: got %v, want an error that names the limit of 100 bytes", err)
 	}
 }
@@ -139,7 +139,7 @@ func TestReaderReturnsPipedLineWithoutWaiting(t *testing.T) {
 	defer w.Close()
 	go io.WriteString(w, "ab\r")
 	line := make([]byte, 10)
-	if n, err := NewReader(r).Read(line); string(line[:n]) != "ab\n" || err != nil {
+	if n, err := NewTextReader(r).Read(line); string(line[:n]) != "ab\n" || err != nil {
 		t.Errorf("Read = %q, %v, want %q", line[:n], err, "ab\n")
 	}
 }

@@ -30,7 +30,7 @@ func ReadFile(path string, maxBytes int) ([]byte, error) {
 	if info, err := f.Stat(); err == nil && info.Size() > max(maxSavedPerByte*int64(maxBytes), largeFile) {
 		return nil, tooLong(path, maxBytes)
 	}
-	return NewReader(f).ReadAll(path, maxBytes)
+	return NewTextReader(f).ReadAll(path, maxBytes)
 }
 
 func tooLong(name string, limit int) error {
@@ -39,7 +39,7 @@ func tooLong(name string, limit int) error {
 
 // DecodeText decodes the content of a text file with Reader.ReadAll.
 func DecodeText(content []byte, sourceName string) ([]byte, error) {
-	return NewReader(bytes.NewReader(content)).ReadAll(sourceName, 2*len(content)) // converting UTF-16 to UTF-8 may add 50%
+	return NewTextReader(bytes.NewReader(content)).ReadAll(sourceName, 2*len(content)) // converting UTF-16 to UTF-8 may add 50%
 }
 
 // CheckUTF8 returns an error that names the first line of text that is not UTF-8.

@@ -96,7 +96,7 @@ func TestDurationsSizesAndNumbersAreParsedLeniently(t *testing.T) {
 		"1,5":       "1,5",
 	})
 
-	expectParsed(t, infallible(NormaliseAmount), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
+	expectParsed(t, infallible(NormaliseDecimalComma), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
 	expectParsed(t, infallible(NormaliseDays), map[string]string{
 		"90d":     "P90D",
 		"p90d":    "P90D",
@@ -110,7 +110,7 @@ func TestDurationsSizesAndNumbersAreParsedLeniently(t *testing.T) {
 	expectParsed(t, ParseBool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
 }
 
-func TestCountryCodeParsing(t *testing.T) {
+func TestCountryCodeIsNormalisedAndValidated(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, ParseCountry, map[string]string{
 		"DE":      "de",
@@ -143,7 +143,7 @@ func TestCountryCodeParsing(t *testing.T) {
 	}
 }
 
-func TestVocabularyTermParsing(t *testing.T) {
+func TestVocabularyTermIsNormalisedAndValidated(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, Classes.ParseTerm, map[string]string{
 		"health":                      "Health",
@@ -170,7 +170,7 @@ func TestVocabularyTermParsing(t *testing.T) {
 	}
 }
 
-func TestSimilarNameSuggestions(t *testing.T) {
+func TestSimilarNamesAreSuggestedForTypo(t *testing.T) {
 	t.Parallel()
 	valid := []string{"resolve", "resolver", "restore", "log-level", "ca", "key", "sign-key"}
 	expectParsed(t, infallible(func(typed string) string { return strings.Join(ClosestMatches(typed, valid), " ") }), map[string]string{
@@ -207,6 +207,6 @@ func FuzzValues(f *testing.F) {
 		if c, err := ParseCountry(typed); err == nil {
 			CountryWarning(c)
 		}
-		ClosestMatches(NormaliseFrequency(NormaliseAmount(typed)), []string{"", "resolve", typed})
+		ClosestMatches(NormaliseFrequency(NormaliseDecimalComma(typed)), []string{"", "resolve", typed})
 	})
 }

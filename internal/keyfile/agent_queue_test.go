@@ -88,7 +88,7 @@ func TestOverloadedAgentKeepsFullThroughput(t *testing.T) {
 }
 
 // Calls to a stalled agent time out, and do not fail with ErrAgentBusy. Once the agent resumes, all calls succeed.
-func TestStalledAgentTimesOutInsteadOfReportingBusy(t *testing.T) {
+func TestStalledAgentIsNotReportedAsBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()
 		a := newSlowAgent(300 * time.Millisecond)

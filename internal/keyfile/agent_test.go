@@ -120,7 +120,7 @@ func (brokenModule) Sign(ssh.PublicKey, []byte) (*ssh.Signature, error) {
 	return nil, errors.New("broken")
 }
 
-func TestSigningDuringAndAfterSSHAgentOutage(t *testing.T) {
+func TestSigningFailsUntilSSHAgentRecovers(t *testing.T) {
 	f := newAgentFixture(t, jws.Ed25519)
 	f.wantOutage(CommandTimeout, "start the agent")
 
@@ -148,7 +148,7 @@ func TestOversizedInputNeverReachesAgent(t *testing.T) {
 	}
 }
 
-func TestParseHandEditedAgentKeyFile(t *testing.T) {
+func TestAgentKeyFileCanBeEditedByHand(t *testing.T) {
 	f := newAgentFixture(t, jws.Ed25519)
 	for text, refusal := range map[string]string{
 		"\ufeffssh-agent SOCKET\r\nKEY\r\n":              "",

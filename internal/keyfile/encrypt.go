@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// ErrPassphrase is returned by Decrypt for a wrong passphrase.
-var ErrPassphrase = errors.New("the passphrase is wrong")
+// ErrWrongPassphrase is returned by Decrypt for a wrong passphrase.
+var ErrWrongPassphrase = errors.New("the passphrase is wrong")
 
 // maxWork is the largest scrypt work factor that a file may specify. At this factor scrypt needs 1 GiB of memory, and at age's
 // default 256 MiB.
@@ -50,7 +50,7 @@ func Decrypt(content []byte, passphrase string) ([]byte, error) {
 
 	identity, err := age.NewScryptIdentity(passphrase)
 	if err != nil {
-		return nil, ErrPassphrase // the passphrase is empty
+		return nil, ErrWrongPassphrase // the passphrase is empty
 	}
 	identity.SetMaxWorkFactor(maxWork)
 
@@ -60,7 +60,7 @@ func Decrypt(content []byte, passphrase string) ([]byte, error) {
 			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
 				"decrypt it with age, by passing <(age -d -i IDENTITY FILE) in place of the file name")
 		}
-		return nil, ErrPassphrase
+		return nil, ErrWrongPassphrase
 	}
 	if err == nil {
 		content, err = io.ReadAll(plain)
@@ -74,7 +74,7 @@ func Decrypt(content []byte, passphrase string) ([]byte, error) {
 func decryptSSH(text []byte, passphrase string) ([]byte, error) {
 	raw, err := ssh.ParseRawPrivateKeyWithPassphrase(text, []byte(passphrase))
 	if errors.Is(err, x509.IncorrectPasswordError) || passphrase == "" {
-		return nil, ErrPassphrase
+		return nil, ErrWrongPassphrase
 	} else if err != nil {
 		return nil, fmt.Errorf("the file's encryption cannot be read: %w", err)
 	}

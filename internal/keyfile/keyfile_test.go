@@ -155,7 +155,7 @@ func TestDecryptRequiresExactPassphrase(t *testing.T) {
 		if got, err := Decrypt([]byte(file), "right "); string(got) != plain {
 			t.Errorf("Decrypt of file %d: got the error %v, want the original key", i, err)
 		}
-		if _, err := Decrypt([]byte(file), "right"); !errors.Is(err, ErrPassphrase) {
+		if _, err := Decrypt([]byte(file), "right"); !errors.Is(err, ErrWrongPassphrase) {
 			t.Errorf("Decrypt of file %d with a wrong passphrase: got %v, want ErrPassphrase", i, err)
 		}
 	}

@@ -52,9 +52,9 @@ func ReadWithoutDecrypting(path string) (KeyFile, error) {
 	return k, nil
 }
 
-// OpenKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only once. OpenKey
+// ReadAndDecryptKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only once. ReadAndDecryptKey
 // is not safe for concurrent use.
-func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
+func (ring *Keyring) ReadAndDecryptKey(path string) (KeyFile, error) {
 	k, err := ReadWithoutDecrypting(path)
 	if err != nil {
 		return k, err
@@ -96,7 +96,7 @@ type decryptResult struct {
 
 // ReadPrivateKey opens a key file and returns its private key. It fails if the file holds only a public key.
 func (ring *Keyring) ReadPrivateKey(path string) (jws.PrivateKey, error) {
-	k, err := ring.OpenKey(path)
+	k, err := ring.ReadAndDecryptKey(path)
 	switch {
 	case err != nil:
 		return jws.PrivateKey{}, err

@@ -87,7 +87,7 @@ func (ring *Keyring) ResolvePublicKey(keyOrFile string) (public jws.Multikey, pr
 	}
 
 	file, inWallet := ring.KeyPath(keyOrFile)
-	k, err := ring.OpenKey(file)
+	k, err := ring.ReadAndDecryptKey(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !exists(file):
 		return ring.typedKey(keyOrFile)

@@ -22,9 +22,9 @@ type ClientIdentifier struct {
 	lastWarning atomic.Pointer[time.Time] // see WarnIfUntrustedProxy
 }
 
-// Source returns the client whose limits apply to r. It runs for every request, so it has a fast path for the common case of a
+// Identify returns the client whose limits apply to r. It runs for every request, so it has a fast path for the common case of a
 // loopback client and no trusted proxies.
-func (c *ClientIdentifier) Source(r *http.Request) Source {
+func (c *ClientIdentifier) Identify(r *http.Request) Source {
 	mayExempt := !c.LoopbackToo && len(c.Proxies) == 0
 	if mayExempt && isLoopback(r.RemoteAddr) && forItself(r) {
 		return Source{Exempt: true}

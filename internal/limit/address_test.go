@@ -9,7 +9,7 @@ import (
 // X-Forwarded-For is used only if the peer is a trusted proxy. The client is then the header's rightmost address that is not a
 // trusted proxy. In the table, "remote" is the peer's address, and "header" is X-Forwarded-For. The zero address prints as
 // "invalid IP".
-func TestClientAddress(t *testing.T) {
+func TestForwardedAddressIsAcceptedOnlyFromTrustedProxy(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8"), netip.MustParsePrefix("127.0.0.0/8")}
 	tests := map[string]struct {
@@ -85,7 +85,7 @@ func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 		if c.header != "" {
 			r.Header.Set(c.header, "x")
 		}
-		if exempt := new(ClientIdentifier).Source(r).Exempt; exempt != c.exempt {
+		if exempt := new(ClientIdentifier).Identify(r).Exempt; exempt != c.exempt {
 			t.Errorf("Host %q with header %q: exempt %v, want %v", c.host, c.header, exempt, c.exempt)
 		}
 	}

@@ -13,14 +13,14 @@ import (
 // UnlimitedTotal is the Total of a Budget that has only per-address limits.
 const UnlimitedTotal = math.MaxInt64 / 2
 
-// Budget limits how much of one resource the requests in progress may hold (see "Budgets" in docs/reference/limits.md).
+// ResourceBudget limits how much of one resource the requests in progress may hold (see "Budgets" in docs/reference/limits.md).
 //
 // One address may hold up to Share, but never more than a quarter of what is free. An IPv6 /48 may hold wire.SiteShares times
 // Share, but never more than half of what is free. So a few clients cannot take everything: each further client gets less, and a
 // new client still finds room.
 //
 // Set the exported fields before the first use. A Budget is safe for concurrent use.
-type Budget struct {
+type ResourceBudget struct {
 	Total, Share int64
 
 	// MaxSmall is the largest Reservation that may use the whole Total. A larger one must leave a quarter of Total free.
@@ -36,12 +36,12 @@ type Budget struct {
 
 // Acquire reserves units for a client. The caller returns them with Release. The error's kind is Quota if the client already
 // holds some units and would exceed its share. For any other rejection it is Unavailable.
-func (b *Budget) Acquire(client Source, units int64) error {
+func (b *ResourceBudget) Acquire(client Source, units int64) error {
 	return b.takeOf(b.Total, client, units)
 }
 
 // takeOf is like Acquire, but uses total in place of b.Total.
-func (b *Budget) takeOf(total int64, from Source, n int64) error {
+func (b *ResourceBudget) takeOf(total int64, from Source, n int64) error {
 	free := total - b.used.Add(n) + n
 	if free < n {
 		return b.refuse(n, registry.Unavailable)
@@ -64,13 +64,13 @@ func (b *Budget) takeOf(total int64, from Source, n int64) error {
 	return b.refuse(n, registry.Quota)
 }
 
-func (b *Budget) refuse(n int64, kind registry.Kind) error {
+func (b *ResourceBudget) refuse(n int64, kind registry.Kind) error {
 	b.used.Add(-n)
 	return b.Refuse(kind)
 }
 
 // Release returns units that Acquire reserved.
-func (b *Budget) Release(client Source, units int64) {
+func (b *ResourceBudget) Release(client Source, units int64) {
 	b.used.Add(-units)
 	if !client.Exempt {
 		b.mu.Lock()
@@ -80,17 +80,17 @@ func (b *Budget) Release(client Source, units int64) {
 }
 
 // Used returns the amount that all clients together hold.
-func (b *Budget) Used() int64 { return b.used.Load() }
+func (b *ResourceBudget) Used() int64 { return b.used.Load() }
 
 // UsedBy returns the amount that a client's address holds.
-func (b *Budget) UsedBy(client Source) int64 {
+func (b *ResourceBudget) UsedBy(client Source) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.held[client.Address]
 }
 
 // add adds n to what a client holds. The caller holds b.mu.
-func (b *Budget) add(from Source, n int64) {
+func (b *ResourceBudget) add(from Source, n int64) {
 	if b.held == nil {
 		b.held = map[netip.Prefix]int64{}
 	}
@@ -109,7 +109,7 @@ func (b *Budget) add(from Source, n int64) {
 // Reservation is the part of a Budget that one request holds. It can be resized while the request is handled. A Reservation is
 // not safe for concurrent use.
 type Reservation struct {
-	Budget *Budget
+	Budget *ResourceBudget
 	From   Source
 	size   int64
 }

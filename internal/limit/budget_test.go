@@ -16,7 +16,7 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 	const total = 1000
 
 	// fill takes all that one source can get.
-	fill := func(b *Budget, from Source) (got int64) {
+	fill := func(b *ResourceBudget, from Source) (got int64) {
 		for b.Acquire(from, 1) == nil {
 			got++
 		}
@@ -24,7 +24,7 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 	}
 
 	for what, addr := range map[string]string{"addresses": "192.0.2.%d", "a /48 each": "2001:db8:%x::1"} {
-		b := &Budget{Total: total, Share: total, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
+		b := &ResourceBudget{Total: total, Share: total, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 		taken := map[Source]int64{}
 		for i := range 20 {
 			from := SourceOf(netip.MustParseAddr(fmt.Sprintf(addr, i+1)))
@@ -44,7 +44,7 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 
 	// A client with a /48 has 65,536 /64 networks, each of which is limited like one address. Together they get only
 	// wire.SiteShares times an address's share.
-	b := &Budget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
+	b := &ResourceBudget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 	for i := range 200 {
 		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
 	}

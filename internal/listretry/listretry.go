@@ -11,12 +11,12 @@ import (
 // An outage is forgotten when there has been no failure for the length of the retry window plus forgetAfter.
 const forgetAfter = time.Minute
 
-// UnknownWait is a special wait argument for Tracker.Failed. It means that a resolver may keep returning a cached failure, and
+// UnknownWait is a special wait argument for OutageTracker.Failed. It means that a resolver may keep returning a cached failure, and
 // has not said for how long.
 const UnknownWait time.Duration = -1
 
-// Tracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
-type Tracker struct {
+// OutageTracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
+type OutageTracker struct {
 	retry time.Duration
 
 	mu      sync.Mutex
@@ -27,13 +27,13 @@ type Tracker struct {
 // outage has the times of the first and the latest failure.
 type outage struct{ first, latest time.Time }
 
-// New returns a Tracker that retries each outage for the given duration.
-func New(retryFor time.Duration) *Tracker {
-	return &Tracker{retry: retryFor, servers: map[string]outage{}, items: map[string]outage{}}
+// New returns a OutageTracker that retries each outage for the given duration.
+func New(retryFor time.Duration) *OutageTracker {
+	return &OutageTracker{retry: retryFor, servers: map[string]outage{}, items: map[string]outage{}}
 }
 
 // Failed records a failure, and reports whether the caller should retry. retryAfter is the delay that the server has requested.
-func (w *Tracker) Failed(server, item string, retryAfter time.Duration) (shouldRetry bool) {
+func (w *OutageTracker) Failed(server, item string, retryAfter time.Duration) (shouldRetry bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -50,7 +50,7 @@ func (w *Tracker) Failed(server, item string, retryAfter time.Duration) (shouldR
 }
 
 // RecordSuccess ends the outages of a server and of an item. Either may be empty.
-func (w *Tracker) RecordSuccess(server, item string) {
+func (w *OutageTracker) RecordSuccess(server, item string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.servers, server)
@@ -58,7 +58,7 @@ func (w *Tracker) RecordSuccess(server, item string) {
 }
 
 // AbandonedServers returns the servers that were still failing at the end of their retry window.
-func (w *Tracker) AbandonedServers() (servers []string) {
+func (w *OutageTracker) AbandonedServers() (servers []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -74,7 +74,7 @@ func (w *Tracker) AbandonedServers() (servers []string) {
 //
 // The last attempt may come after the window has ended. A resolver keeps returning a cached failure for up to a quarter of the
 // outage's duration, in whole seconds, so only a late attempt can show whether the server recovered within the window.
-func (w *Tracker) allows(o outage, wait time.Duration) bool {
+func (w *OutageTracker) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second
 	if wait == UnknownWait {
@@ -83,7 +83,7 @@ func (w *Tracker) allows(o outage, wait time.Duration) bool {
 	return left > 0 && wait-left <= grace
 }
 
-func (w *Tracker) prolonged(o outage) outage {
+func (w *OutageTracker) prolonged(o outage) outage {
 	now := time.Now()
 	if w.hasExpired(o) {
 		o.first = now
@@ -93,6 +93,6 @@ func (w *Tracker) prolonged(o outage) outage {
 }
 
 // hasExpired reports whether an outage is old enough to be forgotten. The zero outage has expired.
-func (w *Tracker) hasExpired(o outage) bool {
+func (w *OutageTracker) hasExpired(o outage) bool {
 	return o.latest.IsZero() || time.Since(o.latest)-w.retry > forgetAfter
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestItemsShareRetryWindowDuringOutage(t *testing.T) {
+func TestRetryWindowIsSharedByAllItems(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		for _, step := range []struct {
@@ -38,7 +38,7 @@ func TestItemsShareRetryWindowDuringOutage(t *testing.T) {
 	})
 }
 
-func TestItemRetriesAreBoundedWhileOtherItemsSucceed(t *testing.T) {
+func TestFailingItemIsNotRetriedForever(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		began := time.Now()

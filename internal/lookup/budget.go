@@ -29,9 +29,9 @@ var (
 // newBudget returns a limit on what the requests in flight may hold at a time, such as bytes or open streams. total is the limit
 // for all clients together, and share is the limit for one IP address. name is the budget's label in the metrics. The "what"
 // argument describes the resource in error messages, such as "streams of events".
-func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget {
+func newBudget(m *metrics, name, what string, total, share int64) *limit.ResourceBudget {
 	refused := m.limited.WithLabelValues(name)
-	b := &limit.Budget{Total: total, Share: share, MaxSmall: RequestBytes, Refuse: func(kind registry.Kind) error {
+	b := &limit.ResourceBudget{Total: total, Share: share, MaxSmall: RequestBytes, Refuse: func(kind registry.Kind) error {
 		refused.Inc()
 		detail := "this server is at its limit for concurrent " + what + ": retry, or use another server"
 		why := cause.Overloaded

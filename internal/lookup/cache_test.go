@@ -63,7 +63,7 @@ func TestResponsesHaveContentLength(t *testing.T) {
 // An idle response must be evicted in the background, without another request for it.
 func TestCacheEvictsIdleResponses(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const idleTime = 30 * time.Second
 		c := rogue.Must(newCache(DefaultCacheBytes, idleTime))
 		defer c.close()

@@ -17,13 +17,13 @@ type DIDProblem struct {
 	*wire.Dereferencing
 }
 
-// FailedResolution returns a failed DID Resolution result that describes the problem p.
-func FailedResolution(p wire.Problem) *wire.Resolution {
+// NewFailedDIDResolution returns a failed DID Resolution result that describes the problem p.
+func NewFailedDIDResolution(p wire.Problem) *wire.Resolution {
 	return &wire.Resolution{Metadata: problemMetadata(p)}
 }
 
-// FailedDereferencing returns a failed DID URL dereferencing result that describes the problem p.
-func FailedDereferencing(p wire.Problem) *wire.Dereferencing {
+// NewFailedDIDDereferencing returns a failed DID URL dereferencing result that describes the problem p.
+func NewFailedDIDDereferencing(p wire.Problem) *wire.Dereferencing {
 	return &wire.Dereferencing{Metadata: problemMetadata(p)}
 }
 

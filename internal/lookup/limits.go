@@ -20,7 +20,7 @@ type Limits struct {
 
 	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
 	// batches of identifiers, and expensive responses (pages).
-	Memory, Streams, Batches, Resolves, Pages *limit.Budget
+	Memory, Streams, Batches, Resolves, Pages *limit.ResourceBudget
 }
 
 // The rate and the burst at which one address may read /metrics.
@@ -68,7 +68,7 @@ func (l *Limits) ChargeExtraRequests(client limit.Source, count int) {
 // ChargeCreationQuota counts one new record against the client's limit. The caller calls refund if no record was created after all.
 // The error's kind is Quota.
 func (l *Limits) ChargeCreationQuota(r *http.Request) (refund func(), err error) {
-	from := l.Source(r)
+	from := l.Identify(r)
 	addr, _ := l.ClientAddress(r)
 	for _, q := range l.networks {
 		if !from.Exempt && q.Network.Contains(addr) {

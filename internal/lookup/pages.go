@@ -12,17 +12,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// EntriesPerRenderStep is the number of entries that a Page renders in one step.
+// EntriesPerRenderStep is the number of entries that a ThrottledPage renders in one step.
 const EntriesPerRenderStep = 16
 
 // NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call
 // NextRenderStepSize.
 const NoEntryLimit = 0
 
-// Page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
+// ThrottledPage is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
 // semaphore (PageTokens) lets only a few be rendered at a time. Each is rendered in steps, with a pause after each step if the
 // machine is overloaded. A page ends with the step that reaches the client's limit or wire.MaxPageBytes.
-type Page struct {
+type ThrottledPage struct {
 	Body   []byte
 	Memory limit.Reservation
 	Left   int // how many more entries the page may hold
@@ -35,9 +35,9 @@ type Page struct {
 }
 
 // ServePage calls render to fill a page of at most maxEntries entries, and sends it with the given freshness headers.
-func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render func(context.Context, *Page) error) error {
+func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render func(context.Context, *ThrottledPage) error) error {
 	ctx := c.Request().Context()
-	p := &Page{Memory: limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}, Left: maxEntries}
+	p := &ThrottledPage{Memory: limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}, Left: maxEntries}
 	defer p.Memory.Release()
 	if err := s.renderPage(ctx, p, render); err != nil {
 		return at.SetHeadersIfNotFound(c, err)
@@ -47,7 +47,7 @@ func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render f
 
 // renderPage acquires the semaphore, and renders the page. One address may have only a few pages waiting, so that it cannot
 // starve other clients.
-func (s *Resources) renderPage(ctx context.Context, p *Page, render func(context.Context, *Page) error) error {
+func (s *Resources) renderPage(ctx context.Context, p *ThrottledPage, render func(context.Context, *ThrottledPage) error) error {
 	if err := s.Limits.Pages.Acquire(p.Memory.From, 1); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *Resources) renderPage(ctx context.Context, p *Page, render func(context
 
 // pauseAfterStep pauses if the machine is overloaded. Without pauses, a page can keep a core busy for 100 ms. One page pauses for
 // at most maxPause in total, because it holds the semaphore that other pages are waiting for.
-func (p *Page) pauseAfterStep() {
+func (p *ThrottledPage) pauseAfterStep() {
 	delay := min(p.throttle.pauseFor(time.Since(p.began)), maxPause-p.paused)
 	p.throttle.pause(delay)
 	p.paused += delay
@@ -79,7 +79,7 @@ func (p *Page) pauseAfterStep() {
 }
 
 // NextRenderStepSize returns how many entries the next step may have. 0 means that the page is full.
-func (p *Page) NextRenderStepSize() int {
+func (p *ThrottledPage) NextRenderStepSize() int {
 	if len(p.Body) >= wire.MaxPageBytes {
 		return 0
 	}
@@ -88,7 +88,7 @@ func (p *Page) NextRenderStepSize() int {
 
 // FinishRenderStep completes a step that rendered this many entries. It fails if the memory budget is exhausted, or if ctx is done
 // because the client has disconnected.
-func (p *Page) FinishRenderStep(ctx context.Context, entries int) error {
+func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entries int) error {
 	p.Left -= entries
 	p.pauseAfterStep()
 	if err := ctx.Err(); err != nil {
@@ -104,12 +104,14 @@ func (p *Page) FinishRenderStep(ctx context.Context, entries int) error {
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// Yield is used instead of FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a
+// PauseIfOverloaded is used instead of FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a
 // disconnect, and reserves memory.
-func (p *Page) Yield(ctx context.Context) error { return p.FinishRenderStep(ctx, 0) }
+func (p *ThrottledPage) PauseIfOverloaded(ctx context.Context) error {
+	return p.FinishRenderStep(ctx, 0)
+}
 
 // Send writes the page as the response, with the given freshness headers.
-func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
+func (p *ThrottledPage) Send(c *echo.Context, s *Resources, at AsOf) error {
 	if p.Memory.Size() > 0 { // FinishRenderStep has reserved the maximum; adjust that to the real size
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {
 			return err

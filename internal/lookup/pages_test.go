@@ -25,7 +25,7 @@ func TestCancelledPageRequestStopsWaitingForSemaphore(t *testing.T) {
 		s.PageTokens <- struct{}{}
 		ctx, hangUp := context.WithCancel(t.Context())
 		ended := make(chan error)
-		go func() { ended <- s.renderPage(ctx, new(Page), nil) }()
+		go func() { ended <- s.renderPage(ctx, new(ThrottledPage), nil) }()
 		synctest.Wait()
 		hangUp()
 		if err := <-ended; !errors.Is(err, context.Canceled) || s.Limits.Pages.Used() != 0 {
@@ -41,7 +41,7 @@ func TestQueuedPageRequestFailsAfterTenSeconds(t *testing.T) {
 		s := newPageLimiter()
 		s.PageTokens <- struct{}{}
 		began := time.Now()
-		err := s.renderPage(t.Context(), new(Page), nil)
+		err := s.renderPage(t.Context(), new(ThrottledPage), nil)
 		if took := time.Since(began); took != 10*time.Second || registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("%v after %s, want a refusal as unavailable after 10 s", err, took)
 		}

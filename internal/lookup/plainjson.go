@@ -8,11 +8,11 @@ import (
 	"bytes"
 )
 
-// Format selects how a response with many items is encoded.
-type Format int
+// ListFormat selects how a response with many items is encoded.
+type ListFormat int
 
 const (
-	AsNDJSON Format = iota
+	AsNDJSON ListFormat = iota
 	AsPlainJSON
 )
 

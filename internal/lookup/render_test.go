@@ -282,7 +282,7 @@ func TestSignedRecordStaysOnOneLine(t *testing.T) {
 
 // ParseIdentifiers accepts only a JSON array of at most wire.MaxResolve strings. The expected values are the identifiers joined
 // with spaces.
-func TestParseIdentifiers(t *testing.T) {
+func TestParseIdentifiersAcceptsOnlyArrayOfStrings(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`[]`:                   "",
@@ -335,7 +335,7 @@ func FuzzScanStrings(f *testing.F) {
 	})
 }
 
-func TestJWKSetOfMovedPassportIncludesNewCountry(t *testing.T) {
+func TestJWKSetRequestReturns421IfPassportMoved(t *testing.T) {
 	t.Parallel()
 	_, err := renderJWKSet(nil, &view.Record{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
 	if p := wire.ProblemOf(err); p.Status != http.StatusMisdirectedRequest || p.Country != "xb" {

@@ -28,9 +28,9 @@ func problemBody(c *echo.Context, p wire.Problem) DIDProblem {
 	}
 
 	if req.dereferences() {
-		body.Dereferencing = FailedDereferencing(p)
+		body.Dereferencing = NewFailedDIDDereferencing(p)
 	} else {
-		body.Resolution = FailedResolution(p)
+		body.Resolution = NewFailedDIDResolution(p)
 	}
 	return body
 }

@@ -60,7 +60,7 @@ type Batch struct {
 	Out     LineWriter         // gets one line for each of IDs, in order
 	Memory  *limit.Reservation // the request's reservation; a handler adds what it buffers
 
-	// BypassCache makes AppendLine look up a record even if its rendering is cached.
+	// BypassCache makes ResolveAndAppendLine look up a record even if its rendering is cached.
 	BypassCache bool
 
 	handlers  *resolveHandlers
@@ -73,7 +73,7 @@ type BatchHandler func(*Batch) error
 // batchResolver serves batch lookups in one response format.
 type batchResolver struct {
 	*resolveHandlers
-	format Format
+	format ListFormat
 }
 
 // resolveBatch serves POST /v1/resolve and POST /v1/resolve.json.
@@ -98,7 +98,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 		return err
 	}
 
-	from := s.Limits.Source(r)
+	from := s.Limits.Identify(r)
 	if err := s.Limits.Resolves.Acquire(from, 1); err != nil { // acquire before reading the body, which may arrive slowly
 		return err
 	}
@@ -284,14 +284,14 @@ func (b *Batch) renderChunk(part *chunk) {
 	defer s.Throttle.PauseIfOverloaded(time.Now())
 	var source RecordViewer = s.records // convert the interface once, not per line
 	for len(part.ids) > 0 && len(*part.out) < ChunkBytes {
-		*part.out = b.AppendLine(*part.out, part.ids[0], source)
+		*part.out = b.ResolveAndAppendLine(*part.out, part.ids[0], source)
 		part.ids = part.ids[1:]
 	}
 }
 
-// AppendLine looks up did in the cache or else in source, and appends the result as a wire.ResolveLine. It is safe for concurrent
+// ResolveAndAppendLine looks up did in the cache or else in source, and appends the result as a wire.ResolveLine. It is safe for concurrent
 // use. It turns a panic into an error line, because a panic outside the handler's goroutine would crash the process.
-func (b *Batch) AppendLine(dst []byte, did string, source RecordViewer) (out []byte) {
+func (b *Batch) ResolveAndAppendLine(dst []byte, did string, source RecordViewer) (out []byte) {
 	s := b.handlers
 	start := len(dst)
 	defer func() {

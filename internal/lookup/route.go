@@ -86,7 +86,7 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 		return rt.handle(c)
 	}
 
-	from := s.Limits.Source(c.Request())
+	from := s.Limits.Identify(c.Request())
 	if !from.Exempt { // clients on this machine are usually exempt from the limits per address
 		s.Limits.WarnIfUntrustedProxy(c.Request(), s.Log)
 	}

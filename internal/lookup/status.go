@@ -79,7 +79,7 @@ func WriteText(c *echo.Context, body string) error {
 func (s *Resources) serveMetrics() echo.HandlerFunc {
 	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
 	return func(c *echo.Context) error {
-		if wait := s.Limits.Scrapes.Take(s.Limits.Source(c.Request()), 1, time.Now()); wait > 0 {
+		if wait := s.Limits.Scrapes.Take(s.Limits.Identify(c.Request()), 1, time.Now()); wait > 0 {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
 			return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
 				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+

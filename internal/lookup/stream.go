@@ -25,8 +25,8 @@ type Stream struct {
 	chunkCompressor *chunkCompressor // nil: the response is not compressed
 }
 
-// NewStream returns a stream that is never compressed. timeout is how long the client may take to read each piece.
-func NewStream(c *echo.Context, timeout time.Duration) *Stream {
+// NewResponseStream returns a stream that is never compressed. timeout is how long the client may take to read each piece.
+func NewResponseStream(c *echo.Context, timeout time.Duration) *Stream {
 	w := ResponseOf(c)
 	return &Stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: timeout}
 }
@@ -41,7 +41,7 @@ var (
 // NewCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
 // The caller calls End after the last write, and defers Close.
 func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
-	w := NewStream(c, s.config.WriteTimeout)
+	w := NewResponseStream(c, s.config.WriteTimeout)
 	r := c.Request()
 	h := w.Header()
 	h["Vary"] = ValueVaryCoding
@@ -56,7 +56,7 @@ func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 		}
 		delete(h, "Content-Length") // also for HEAD, where the compressed length is unknown
 		if r.Method != http.MethodHead {
-			w.chunkCompressor = s.newChunkCompressor(coding, s.Limits.Source(r))
+			w.chunkCompressor = s.newChunkCompressor(coding, s.Limits.Identify(r))
 		}
 		if w.chunkCompressor != nil {
 			h["Content-Encoding"] = []string{coding}

@@ -121,7 +121,7 @@ func TestBatchReaderIsNotCutOffWhileNodeIsBusy(t *testing.T) {
 		}
 
 		close(order)
-		batch := &Batch{Out: NewStream(c, wire.WriteTimeout), handlers: &resolveHandlers{Resources: s}}
+		batch := &Batch{Out: NewResponseStream(c, wire.WriteTimeout), handlers: &resolveHandlers{Resources: s}}
 		err := batch.writeInOrder(t.Context(), order, nil)
 		if err != nil || reader.expired {
 			t.Errorf("got %v, deadline expired = %t, want the whole batch written in time", err, reader.expired)

@@ -49,7 +49,7 @@ func TestThrottledPageHoldsSemaphoreWhilePausing(t *testing.T) {
 		var pages sync.WaitGroup
 		for range 2 {
 			pages.Go(func() {
-				err := s.renderPage(t.Context(), new(Page), func(context.Context, *Page) error {
+				err := s.renderPage(t.Context(), new(ThrottledPage), func(context.Context, *ThrottledPage) error {
 					time.Sleep(work)
 					return nil
 				})

@@ -7,7 +7,7 @@ import (
 )
 
 // The limit is the lowest memory.high of the process's cgroup (version 2) and its ancestors. 0 means that there is none.
-func TestThrottleLimitIsMinimumAcrossCgroupHierarchy(t *testing.T) {
+func TestLowestCgroupLimitIsUsed(t *testing.T) {
 	const unit = "/system.slice/dcann.service"
 	tests := []struct {
 		name   string

@@ -2,7 +2,7 @@ package memory
 
 import "testing"
 
-func TestPageCacheLimit(t *testing.T) {
+func TestPageCacheIsLimitedByAvailableMemory(t *testing.T) {
 	const meminfo = "MemTotal:        4194304 kB\nMemAvailable:    1048576 kB\nBuffers:            2048 kB\n"
 	for name, test := range map[string]struct {
 		cgroupLimit int64

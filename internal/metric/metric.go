@@ -9,26 +9,26 @@ import (
 )
 
 // CollectorFunc is a prometheus.Collector that is called for each scrape.
-type CollectorFunc func(Scrape)
+type CollectorFunc func(SampleWriter)
 
 // Describe sends no descriptors, because collecting them would call f while the server is still starting.
 func (f CollectorFunc) Describe(chan<- *prometheus.Desc) {}
 
-func (f CollectorFunc) Collect(metrics chan<- prometheus.Metric) { f(Scrape{metrics}) }
+func (f CollectorFunc) Collect(metrics chan<- prometheus.Metric) { f(SampleWriter{metrics}) }
 
-// Scrape collects the samples of one scrape. Labels are passed as alternating names and values.
-type Scrape struct{ to chan<- prometheus.Metric }
+// SampleWriter collects the samples of one scrape. Labels are passed as alternating names and values.
+type SampleWriter struct{ to chan<- prometheus.Metric }
 
-func (s Scrape) Gauge(name, help string, value float64, labelPairs ...string) {
+func (s SampleWriter) Gauge(name, help string, value float64, labelPairs ...string) {
 	s.to <- prometheus.MustNewConstMetric(describe(name, help, labelPairs), prometheus.GaugeValue, value)
 }
 
-func (s Scrape) Counter(name, help string, value uint64, labelPairs ...string) {
+func (s SampleWriter) Counter(name, help string, value uint64, labelPairs ...string) {
 	s.to <- prometheus.MustNewConstMetric(describe(name, help, labelPairs), prometheus.CounterValue, float64(value))
 }
 
 // Histogram adds a histogram. buckets maps each upper bound to its cumulative count.
-func (s Scrape) Histogram(name, help string, count uint64, sum float64, buckets map[float64]uint64) {
+func (s SampleWriter) Histogram(name, help string, count uint64, sum float64, buckets map[float64]uint64) {
 	s.to <- prometheus.MustNewConstHistogram(describe(name, help, nil), count, sum, buckets)
 }
 

@@ -11,7 +11,7 @@ import (
 func TestCollectorFunctionRunsOnlyDuringScrape(t *testing.T) {
 	var scrapes uint64
 	all := prometheus.NewRegistry()
-	all.MustRegister(CollectorFunc(func(s Scrape) {
+	all.MustRegister(CollectorFunc(func(s SampleWriter) {
 		scrapes++
 		s.Counter("scrapes_total", "Scrapes.", scrapes)
 		s.Gauge("up", "Up.", BoolToFloat(true), "name", "a", "level", "warn")

@@ -21,8 +21,8 @@ const (
 // Dial opens a connection. Only a TestMain may replace it. Tests use an in-memory network, as real sockets block virtual time.
 var Dial = (*net.Dialer).DialContext
 
-// Lookup returns a host's addresses as IP:PORT, in order of preference. r may be nil. Tests replace it together with Dial.
-var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addresses []string, _ error) {
+// LookupHost returns a host's addresses as IP:PORT, in order of preference. r may be nil. Tests replace it together with Dial.
+var LookupHost = func(ctx context.Context, r *net.Resolver, host, port string) (addresses []string, _ error) {
 	all, err := r.LookupIPAddr(ctx, host)
 	for _, ip := range all {
 		addresses = append(addresses, net.JoinHostPort(ip.String(), port))
@@ -30,15 +30,15 @@ var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addr
 	return addresses, err
 }
 
-// LookupWithTimeout calls Lookup with a timeout, and reports a failure as a dial error.
-func LookupWithTimeout(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+// LookupHostWithTimeout calls LookupHost with a timeout, and reports a failure as a dial error.
+func LookupHostWithTimeout(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 	done := SetTimeoutCause(ctx, dialError(&net.DNSError{Name: host, Err: "no response in time", IsTimeout: true}))
 	defer done()
 
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	addresses, err := Lookup(ctx, r, host, port)
+	addresses, err := LookupHost(ctx, r, host, port)
 	if err != nil {
 		return nil, dialError(err)
 	}
@@ -54,7 +54,7 @@ func NewDialContextFunc(d *net.Dialer) func(ctx context.Context, network, addres
 			return Dial(d, ctx, network, address)
 		}
 
-		addresses, err := LookupWithTimeout(ctx, d.Resolver, host, port)
+		addresses, err := LookupHostWithTimeout(ctx, d.Resolver, host, port)
 		if err != nil {
 			return nil, err
 		}

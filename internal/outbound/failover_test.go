@@ -42,13 +42,13 @@ func startReplicas(t *testing.T, http2 bool) (all []*replica, config *tls.Config
 	}
 
 	originalDial := Dial
-	originalLookup := Lookup
+	originalLookup := LookupHost
 	t.Cleanup(func() {
 		Dial = originalDial
-		Lookup = originalLookup
+		LookupHost = originalLookup
 	})
 
-	Lookup = func(context.Context, *net.Resolver, string, string) ([]string, error) { return addresses, nil }
+	LookupHost = func(context.Context, *net.Resolver, string, string) ([]string, error) { return addresses, nil }
 	Dial = func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
 		if d.Control != nil && d.Control(network, address, nil) != nil {
 			return nil, errors.New("the address is not allowed")
@@ -188,7 +188,7 @@ func TestDialAnyTriesOtherAddressesWhileFirstIsSlow(t *testing.T) {
 
 // The dialer allows only the first address, so the client must keep getting 503 from it, although the other two addresses are
 // ready.
-func TestFailoverRespectsDialerAddressFilter(t *testing.T) {
+func TestFailoverDoesNotUseForbiddenAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)
 		transport := withoutProxy(config)

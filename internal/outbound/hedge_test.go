@@ -22,7 +22,7 @@ func reachedBy(ctx context.Context, transport http.RoundTripper) (_ *http.Respon
 	return response, tripOf(response.Request.Context()).address()
 }
 
-func TestHedgingReplacesOnlyStalledConnectionPool(t *testing.T) {
+func TestConnectionPoolIsReplacedOnlyIfStalled(t *testing.T) {
 	for _, othersSucceed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, true)
@@ -56,7 +56,7 @@ func TestHedgingReplacesOnlyStalledConnectionPool(t *testing.T) {
 	}
 }
 
-func TestTransportSwitchesAddressAfterWrongServerIsReported(t *testing.T) {
+func TestTransportAvoidsAddressOfWrongServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, config := startReplicas(t, true)
 		transport := WrapWithFailover(withoutProxy(config))
@@ -75,8 +75,8 @@ func TestTransportSwitchesAddressAfterWrongServerIsReported(t *testing.T) {
 func TestSlowDNSDoesNotUseUpDialTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		startReplicas(t, true)
-		quick := Lookup
-		Lookup = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+		quick := LookupHost
+		LookupHost = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
 			if !timeutil.Sleep(ctx, 5100*time.Millisecond) {
 				return nil, ctx.Err()
 			}

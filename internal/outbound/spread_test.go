@@ -109,7 +109,7 @@ func (h *remoteHost) wantConnections(n, want int) {
 	}
 }
 
-func TestConnectionCountToDistantHostScalesWithLoad(t *testing.T) {
+func TestDistantHostGetsMoreConnectionsUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		h.wantConnections(spreadLoad, 1)

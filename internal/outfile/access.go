@@ -10,7 +10,7 @@ import (
 
 // inheritAccess gives the draft the owner, group and mode of the file at path, if it exists, so that the file's readers keep
 // their access. It copies as much as this user and the file system allow, and never grants access to a different group.
-func (d *Draft) inheritAccess(path string) {
+func (d *PendingFile) inheritAccess(path string) {
 	old, err := os.Stat(path)
 	if err != nil || !old.Mode().IsRegular() {
 		return

@@ -20,7 +20,7 @@ var replacers = map[string]func(dir string) error{
 			return err
 		}
 		defer root.Close()
-		return (&Folder{Root: root}).Save("target", strings.NewReader("new"), Replace)
+		return (&DownloadDir{Root: root}).Save("target", strings.NewReader("new"), Replace)
 	},
 }
 

@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// NameError reports that a file could not be created under the requested name. Other names in the same directory may still work.
-type NameError struct{ error }
+// FileNameError reports that a file could not be created under the requested name. Other names in the same directory may still work.
+type FileNameError struct{ error }
 
-func (e NameError) Unwrap() error { return e.error }
+func (e FileNameError) Unwrap() error { return e.error }
 
-// Folder saves downloads under one root directory, which symbolic links cannot escape. It is safe for concurrent use.
-type Folder struct {
+// DownloadDir saves downloads under one root directory, which symbolic links cannot escape. It is safe for concurrent use.
+type DownloadDir struct {
 	*os.Root
 
 	naming sync.Mutex // makes check-then-rename atomic; a file system may treat two different names as equal
@@ -25,11 +25,11 @@ type Folder struct {
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. If a power
 // failure loses a new file, the user can repeat the download, which detects the files that differ.
-func (f *Folder) Save(name string, content io.Reader, ifExists IfExists) error {
+func (f *DownloadDir) Save(name string, content io.Reader, ifExists IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return NameError{err}
+		return FileNameError{err}
 	}
 
 	d := DraftFromFile(file, name)
@@ -40,18 +40,18 @@ func (f *Folder) Save(name string, content io.Reader, ifExists IfExists) error {
 		unsynced = file.Sync()
 	}
 
-	if _, err := d.finish(AlreadyVerified(unread, ifExists), unsynced); err != nil {
+	if _, err := d.finish(CheckFromVerification(unread, ifExists), unsynced); err != nil {
 		d.Discard()
 		return err
 	}
 	if err := hostfs.RetryWhileInUse(func() error { return f.takeName(temporary, name, ifExists) }); err != nil {
 		d.Discard()
-		return NameError{err}
+		return FileNameError{err}
 	}
 	return nil
 }
 
-func (f *Folder) takeName(temporary, name string, existing IfExists) error {
+func (f *DownloadDir) takeName(temporary, name string, existing IfExists) error {
 	f.naming.Lock()
 	defer f.naming.Unlock()
 

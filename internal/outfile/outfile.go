@@ -40,20 +40,20 @@ type CheckResult struct {
 // Check validates the finished draft at path. If it returns an error, Commit changes no file.
 type Check func(path string) (CheckResult, error)
 
-// AlreadyVerified returns a Check for content that was verified while it was written. verifyErr is the result of that verification.
-func AlreadyVerified(verifyErr error, ifExists IfExists) Check {
+// CheckFromVerification returns a Check for content that was verified while it was written. verifyErr is the result of that verification.
+func CheckFromVerification(verifyErr error, ifExists IfExists) Check {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
-// Draft is a temporary file that Commit renames to its target. It is not safe for concurrent use.
-type Draft struct {
+// PendingFile is a temporary file that Commit renames to its target. It is not safe for concurrent use.
+type PendingFile struct {
 	file   *os.File
 	target string
 	failed error // the first failed write
 }
 
 // NewDraft creates a draft beside target, with mode 0600. The caller must call Discard. A crash leaves a file named .new-….
-func NewDraft(target string) (*Draft, error) {
+func NewDraft(target string) (*PendingFile, error) {
 	file, err := os.OpenFile(beside(target), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
@@ -61,14 +61,16 @@ func NewDraft(target string) (*Draft, error) {
 	return DraftFromFile(file, target), nil
 }
 
-// DraftFromFile wraps an open file as a Draft. The file must be in the target's directory. DraftFromFile is for callers that lock
+// DraftFromFile wraps an open file as a PendingFile. The file must be in the target's directory. DraftFromFile is for callers that lock
 // or resume the temporary file themselves.
-func DraftFromFile(file *os.File, target string) *Draft { return &Draft{file: file, target: target} }
+func DraftFromFile(file *os.File, target string) *PendingFile {
+	return &PendingFile{file: file, target: target}
+}
 
 func beside(target string) string { return filepath.Join(filepath.Dir(target), ".new-"+rand.Text()) }
 
 // Write appends to the draft. After a failure, Commit fails too.
-func (d *Draft) Write(p []byte) (n int, _ error) {
+func (d *PendingFile) Write(p []byte) (n int, _ error) {
 	if d.failed == nil {
 		n, d.failed = d.file.Write(p)
 	}
@@ -76,14 +78,14 @@ func (d *Draft) Write(p []byte) (n int, _ error) {
 }
 
 // Discard removes the draft. It does nothing after a successful Commit.
-func (d *Draft) Discard() {
+func (d *PendingFile) Discard() {
 	d.file.Close()
 	hostfs.Remove(d.file.Name())
 }
 
 // Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth or SetAside, it returns the timestamped
 // name that the new or the old file got.
-func (d *Draft) Commit(check Check) (timestampedName string, _ error) {
+func (d *PendingFile) Commit(check Check) (timestampedName string, _ error) {
 	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()
 	verdict, err := d.finish(check, unsynced)
@@ -106,7 +108,7 @@ func (d *Draft) Commit(check Check) (timestampedName string, _ error) {
 
 // finish closes the draft, and runs check unless a write, the sync or the close failed. The argument "unsynced" is the error from
 // the sync.
-func (d *Draft) finish(check Check, unsynced error) (CheckResult, error) {
+func (d *PendingFile) finish(check Check, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)
 	}
@@ -122,7 +124,7 @@ func Save(path string, content io.Reader, ifExists IfExists) error {
 	}
 	defer d.Discard()
 	_, err = io.Copy(d, content)
-	_, err = d.Commit(AlreadyVerified(err, ifExists))
+	_, err = d.Commit(CheckFromVerification(err, ifExists))
 	return err
 }
 

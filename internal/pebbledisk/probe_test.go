@@ -12,7 +12,7 @@ import (
 // The small probe file can be written, but real writes keep failing. The failures must be reported as a single outage.
 func TestProbeDoesNotClearErrorWhileWritesFail(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		outages := 0
 		d := New(vfs.NewMem(), "", false, func(error) { outages++ })
 		defer d.Close()

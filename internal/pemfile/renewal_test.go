@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestWaitForCertificateRenewalInProgress(t *testing.T) {
+func TestLoadIsRetriedDuringCertificateRenewal(t *testing.T) {
 	t.Parallel()
 	regular := filepath.Join(t.TempDir(), "cert.pem")
 	if err := os.WriteFile(regular, nil, 0o600); err != nil {

@@ -114,9 +114,9 @@ func (l List) Warnings() (texts []string) {
 	return texts
 }
 
-// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge.
-func Metrics(readyGaugeName string, checks func() List) metric.CollectorFunc {
-	return func(s metric.Scrape) {
+// NewMetricsCollector returns a collector for dcann_check, dcann_warning, and a readiness gauge.
+func NewMetricsCollector(readyGaugeName string, checks func() List) metric.CollectorFunc {
+	return func(s metric.SampleWriter) {
 		list := checks()
 		warns := false
 		for _, c := range list {

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Probes serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's health
+// ProbeHandler serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's health
 // checks use OPTIONS.
-type Probes struct {
+type ProbeHandler struct {
 	Checks     func() List
 	Audience   Audience
 	Server     ServerInfo
@@ -19,7 +19,7 @@ type Probes struct {
 	Next       http.Handler
 }
 
-func (p Probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p ProbeHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	prefix := "/"
 	if p.PathPrefix != nil {
 		prefix = p.PathPrefix()

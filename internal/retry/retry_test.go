@@ -17,7 +17,7 @@ func demand(pause time.Duration) func(error) (bool, time.Duration) {
 	return func(error) (bool, time.Duration) { return true, pause }
 }
 
-func TestBackoffSchedule(t *testing.T) {
+func TestPausesFollowRetryPolicy(t *testing.T) {
 	const s = time.Second
 	for name, c := range map[string]struct {
 		policy   Policy

@@ -113,7 +113,7 @@ var agentFaults = map[int32]string{
 }
 
 func TestFallbackToInstanceCredentialsIsOptIn(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 
 		for _, options := range []Options{{}, {InstanceCredentials: true, CredentialsFile: filepath.Join(t.TempDir(), "absent")}} {
@@ -132,7 +132,7 @@ func TestFallbackToInstanceCredentialsIsOptIn(t *testing.T) {
 }
 
 func TestRoleKeysAreRenewedBeforeTheyExpire(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 		client := c.connect(t)
 
@@ -147,7 +147,7 @@ func TestRoleKeysAreRenewedBeforeTheyExpire(t *testing.T) {
 func TestCachedCredentialsAreUsedIfRenewalFails(t *testing.T) {
 	for status, cause := range agentFaults {
 		t.Run(cause, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				c := newCloud(t, http.StatusOK)
 				client := c.connect(t)
 				c.status.Store(status)
@@ -177,7 +177,7 @@ func TestCachedCredentialsAreUsedIfRenewalFails(t *testing.T) {
 func TestClientRecoversIfCredentialsAgentFailsAtStartup(t *testing.T) {
 	for status, cause := range agentFaults {
 		t.Run(cause, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				c := newCloud(t, status)
 				began := time.Now()
 				client := c.connect(t)
@@ -194,8 +194,8 @@ func TestClientRecoversIfCredentialsAgentFailsAtStartup(t *testing.T) {
 	}
 }
 
-func TestCancelAbortsWaitForHungCredentialsAgent(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+func TestRequestCanBeCancelledWhileAgentHangs(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 		c.options.Region = "" // the region lookup fetches keys through a different code path
 		client := c.connect(t)
@@ -213,7 +213,7 @@ func TestCancelAbortsWaitForHungCredentialsAgent(t *testing.T) {
 }
 
 func TestConnectFailsFastIfCloudRoleIsMissing(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusNotFound)
 
 		began := time.Now()

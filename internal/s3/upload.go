@@ -16,15 +16,15 @@ const (
 	MaxObject = 5 << 40 // bytes
 )
 
-// Part is the body of one upload request. It is sent with a length and a checksum instead of a streaming signature, so every S3
+// UploadPart is the body of one upload request. It is sent with a length and a checksum instead of a streaming signature, so every S3
 // server accepts it.
-type Part struct {
+type UploadPart struct {
 	*io.SectionReader
 	MD5 string // in base64
 }
 
 // Put stores an object with one request.
-func (c *Client) Put(ctx context.Context, bucket, key string, p Part) error {
+func (c *Client) Put(ctx context.Context, bucket, key string, p UploadPart) error {
 	_, err := c.PutObject(ctx, bucket, key, p, p.Size(), p.MD5, "", minio.PutObjectOptions{DisableContentSha256: true})
 	return err
 }
@@ -48,7 +48,7 @@ func (c *Client) BeginUpload(ctx context.Context, bucket, key string) (*Upload, 
 }
 
 // SendPart uploads the part with this number, counted from 1. Several parts may be sent at once.
-func (u *Upload) SendPart(ctx context.Context, number int, p Part) error {
+func (u *Upload) SendPart(ctx context.Context, number int, p UploadPart) error {
 	stored, err := u.client.PutObjectPart(ctx, u.bucket, u.key, u.id, number, p, p.Size(),
 		minio.PutObjectPartOptions{Md5Base64: p.MD5, DisableContentSha256: true})
 	if err != nil {

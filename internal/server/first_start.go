@@ -10,18 +10,18 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// MarkerFile records that a server has run before (DESIGN.md, "A first start"). The zero MarkerFile writes no file.
-type MarkerFile struct {
+// FirstStartMarker records that a server has run before (DESIGN.md, "A first start"). The zero MarkerFile writes no file.
+type FirstStartMarker struct {
 	kind  string
 	paths durable.MarkerFile
 }
 
-// NewMarkerFile returns a server's marker file, located beside the server's key or in systemd's state directory. The file name
+// NewFirstStartMarker returns a server's marker file, located beside the server's key or in systemd's state directory. The file name
 // contains a hash of the server's identity (its organisation or public key), so that one server's marker file never blocks
 // another server.
-func NewMarkerFile(serverKind, identity, keyFile string, env map[string]string) MarkerFile {
+func NewFirstStartMarker(serverKind, identity, keyFile string, env map[string]string) FirstStartMarker {
 	name := fmt.Sprintf("started-%s-%.4x", serverKind, sha256.Sum256([]byte(identity)))
-	m := MarkerFile{kind: serverKind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
+	m := FirstStartMarker{kind: serverKind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
 	if dir, _, _ := strings.Cut(env["STATE_DIRECTORY"], ":"); dir != "" {
 		m.paths = append(m.paths, filepath.Join(dir, name))
 	}
@@ -29,10 +29,10 @@ func NewMarkerFile(serverKind, identity, keyFile string, env map[string]string) 
 }
 
 // ExistingPaths returns the paths at which the marker file exists.
-func (m MarkerFile) ExistingPaths() []string { return m.paths.ExistingPaths() }
+func (m FirstStartMarker) ExistingPaths() []string { return m.paths.ExistingPaths() }
 
 // Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
-func (m MarkerFile) Write(log *slog.Logger) {
+func (m FirstStartMarker) Write(log *slog.Logger) {
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
 	if err := m.paths.Write(text); err != nil { // this can fail in a container, for example
 		log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)

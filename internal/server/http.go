@@ -64,7 +64,7 @@ type HTTP struct {
 	*Process
 	Listener *httpservice.Service
 	Metrics  *prometheus.Registry
-	Drain    httpservice.Drain // runs after the stop signal, before the contexts given to Parts are cancelled
+	Drain    httpservice.ShutdownDrain // runs after the stop signal, before the contexts given to Parts are cancelled
 
 	parts             *Parts
 	signers           signerProbe
@@ -198,10 +198,10 @@ func (h *HTTP) Checks() readiness.List {
 		readiness.Warn.NewCheckFromMessages("certificate-files", h.Listener.Certificate().ReloadWarning()))
 }
 
-// Probes returns a handler for the server's probes, which passes other requests to next. metrics may be nil.
-func (h *HTTP) Probes(audience readiness.Audience, metrics, next http.Handler) readiness.Probes {
+// NewProbeHandler returns a handler for the server's probes, which passes other requests to next. metrics may be nil.
+func (h *HTTP) NewProbeHandler(audience readiness.Audience, metrics, next http.Handler) readiness.ProbeHandler {
 	server := readiness.ServerInfo{Role: h.Name, Version: h.Version}
-	return readiness.Probes{Checks: h.Checks, Audience: audience, Server: server, Metrics: metrics, Next: next}
+	return readiness.ProbeHandler{Checks: h.Checks, Audience: audience, Server: server, Metrics: metrics, Next: next}
 }
 
 // public returns the handler of the public address.
@@ -209,11 +209,11 @@ func (h *HTTP) public() http.Handler {
 	next := h.parts.Public
 	switch {
 	case h.parts.HideDetails:
-		probes := h.Probes(readiness.StatusOnly, nil, next)
+		probes := h.NewProbeHandler(readiness.StatusOnly, nil, next)
 		probes.PathPrefix = h.parts.ProbePrefix
 		next = probes
 	case h.parts.OwnProbes == nil:
-		next = h.Probes(readiness.Public, promhttp.HandlerFor(h.Metrics, promhttp.HandlerOpts{}), next)
+		next = h.NewProbeHandler(readiness.Public, promhttp.HandlerFor(h.Metrics, promhttp.HandlerOpts{}), next)
 	}
 	if h.parts.Middleware != nil {
 		next = h.parts.Middleware(next)

@@ -14,10 +14,10 @@ import (
 // meanings, so one alert covers all roles. The server must have a listener.
 func (h *HTTP) monitor(metrics prometheus.Registerer) {
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	metrics.MustRegister(readiness.Metrics("dcann_ready", h.Checks), metric.CollectorFunc(h.collect))
+	metrics.MustRegister(readiness.NewMetricsCollector("dcann_ready", h.Checks), metric.CollectorFunc(h.collect))
 }
 
-func (h *HTTP) collect(s metric.Scrape) {
+func (h *HTTP) collect(s metric.SampleWriter) {
 	s.Gauge("dcann_build_info", "1, with the release that runs.", 1, "version", h.Version)
 
 	free, _ := vfsutil.FreeSpace(h.Listener.DataDir()) // 0 after an error

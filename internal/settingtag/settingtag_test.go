@@ -29,7 +29,7 @@ type example struct {
 	Clock   func() time.Time
 }
 
-func TestFieldNames(t *testing.T) {
+func TestSettingsAreNamedInKebabCase(t *testing.T) {
 	var got []string
 	for _, f := range Fields(example{}) {
 		got = append(got, f.Name)
@@ -47,7 +47,7 @@ func TestDefaultsApplyOnlyToUnsetFields(t *testing.T) {
 	}
 }
 
-func TestValidate(t *testing.T) {
+func TestSettingOutsideItsRangeIsRejected(t *testing.T) {
 	for _, tt := range []struct {
 		settings example
 		want     string
@@ -76,7 +76,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestFormattingOfSharedSettings(t *testing.T) {
+func TestClusterWideSettingsAreFormattedAsText(t *testing.T) {
 	got := ClusterWideValues(WithDefaults(example{TLSCert: "/etc/cert.pem", Peers: []string{"b", "a"}}))
 	want := map[string]string{"rate": "1000", "cache": "2097152", "tls-cert": "set", "peer": "b a", "remove": "-1s"}
 	if !maps.Equal(got, want) {

@@ -26,9 +26,9 @@ type ServerClock struct {
 	ahead atomic.Pointer[time.Duration] // server time minus time.Now; nil before the first response
 }
 
-// Observe updates the estimate from the headers of a response that has just arrived. sentAt is the time at which the
+// UpdateFromResponse updates the estimate from the headers of a response that has just arrived. sentAt is the time at which the
 // request was sent. Responses that may come from a cache are ignored.
-func (c *ServerClock) Observe(sentAt time.Time, responseHeader http.Header) {
+func (c *ServerClock) UpdateFromResponse(sentAt time.Time, responseHeader http.Header) {
 	date, err := http.ParseTime(responseHeader.Get("Date"))
 	if err != nil || responseHeader.Get("Age") != "" || strings.Contains(responseHeader.Get("Cache-Control"), "max-age") {
 		return

@@ -1,4 +1,4 @@
-// Package stall limits the wait for an unresponsive peer, without failing a peer that is merely slow. Use Hedge for a request
+// Package stall limits the wait for an unresponsive peer, without failing a peer that is merely slow. Use TryNodesWithHedging for a request
 // that any of several nodes can serve. Use WatchWithPings, LivenessTransport or IdleTimeoutTransport for a call of unbounded
 // duration.
 package stall
@@ -9,27 +9,27 @@ import (
 	"time"
 )
 
-// HedgeDelay is how long a node may show no progress before Hedge also tries the next node.
+// HedgeDelay is how long a node may show no progress before TryNodesWithHedging also tries the next node.
 const HedgeDelay = 2 * time.Second
 
-// Attempt sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
+// NodeRequestFunc sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
 // return soon after ctx is done. Each call to onProgress restarts the node's HedgeDelay, and is safe from any goroutine.
-type Attempt func(ctx context.Context, node int, onProgress func()) (isFinal bool)
+type NodeRequestFunc func(ctx context.Context, node int, onProgress func()) (isFinal bool)
 
-// Hedge tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final response, or -1.
-// After a failure it tries the next node at once. If a node stalls for HedgeDelay, Hedge tries the next node in parallel, and the
-// stalled node can still win. While waiting for a stalled node, Hedge retries the failed nodes once per HedgeDelay, because they
+// TryNodesWithHedging tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final response, or -1.
+// After a failure it tries the next node at once. If a node stalls for HedgeDelay, TryNodesWithHedging tries the next node in parallel, and the
+// stalled node can still win. While waiting for a stalled node, TryNodesWithHedging retries the failed nodes once per HedgeDelay, because they
 // may be electing the stalled node's successor.
 //
-// Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when Hedge
+// Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when TryNodesWithHedging
 // returns. Unless a node stalls, the attempts run on the caller's goroutine.
-func Hedge(ctx context.Context, nodeCount, firstNode int, try Attempt) int {
-	return HedgeIfAllowed(ctx, nodeCount, firstNode, try, func(int) bool { return true })
+func TryNodesWithHedging(ctx context.Context, nodeCount, firstNode int, try NodeRequestFunc) int {
+	return TryNodesHedgingIfAllowed(ctx, nodeCount, firstNode, try, func(int) bool { return true })
 }
 
-// HedgeIfAllowed is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIfAllowed calls mayHedge(node)
+// TryNodesHedgingIfAllowed is like TryNodesWithHedging, but asks for permission to hedge. When a node stalls, TryNodesHedgingIfAllowed calls mayHedge(node)
 // repeatedly. It tries the next node only when that call returns true, or the stalled attempt fails.
-func HedgeIfAllowed(ctx context.Context, nodeCount, firstNode int, try Attempt, mayHedge func(stalledNode int) bool) int {
+func TryNodesHedgingIfAllowed(ctx context.Context, nodeCount, firstNode int, try NodeRequestFunc, mayHedge func(stalledNode int) bool) int {
 	order := make([]int, nodeCount)
 	for i := range order {
 		order[i] = (firstNode + i) % nodeCount
@@ -38,7 +38,7 @@ func HedgeIfAllowed(ctx context.Context, nodeCount, firstNode int, try Attempt, 
 }
 
 type hedge struct {
-	try     Attempt
+	try     NodeRequestFunc
 	allowed func(silent int) bool
 }
 

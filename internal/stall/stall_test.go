@@ -69,8 +69,8 @@ func TestHedgePropagatesPanicToCaller(t *testing.T) {
 			}
 		}()
 
-		// There are two nodes. The attempt at node 0 is slow, so Hedge also tries node 1, in another goroutine.
-		Hedge(t.Context(), 2, 0, func(ctx context.Context, node int, _ func()) bool {
+		// There are two nodes. The attempt at node 0 is slow, so TryNodesWithHedging also tries node 1, in another goroutine.
+		TryNodesWithHedging(t.Context(), 2, 0, func(ctx context.Context, node int, _ func()) bool {
 			if node == 1 {
 				panic("defect")
 			}

@@ -37,12 +37,12 @@ func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Cont
 	}
 }
 
-// steps is the number of ticks into which a Watcher divides its limit. The Watcher counts ticks so that a pause of this process,
+// steps is the number of ticks into which a PingWatcher divides its limit. The PingWatcher counts ticks so that a pause of this process,
 // however long, uses up only one tick.
 const steps = 10
 
-// Watcher cancels a call whose peer has become unresponsive. It is safe for concurrent use.
-type Watcher struct {
+// PingWatcher cancels a call whose peer has become unresponsive. It is safe for concurrent use.
+type PingWatcher struct {
 	// Stop stops watching, and cancels the call's context.
 	Stop func()
 
@@ -52,9 +52,9 @@ type Watcher struct {
 
 // WatchWithPings returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled
 // when no ping has succeeded within the timeout. A call that takes less than a tenth of the timeout causes no ping.
-func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
+func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(context.Context) error) (context.Context, *PingWatcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
+	w := &PingWatcher{cause: func() error { return context.Cause(ctx) }}
 
 	stopCounting := StartPeriodic(ctx, timeout/steps, func(context.Context) {
 		if w.silent.Add(1) >= steps {
@@ -75,8 +75,8 @@ func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(contex
 	return ctx, w
 }
 
-// TranslateError converts a failed call's err to a stall.Error if the Watcher cancelled the call. Otherwise it returns err.
-func (w *Watcher) TranslateError(err error) error { return explain(err, w.cause()) }
+// TranslateError converts a failed call's err to a stall.Error if the PingWatcher cancelled the call. Otherwise it returns err.
+func (w *PingWatcher) TranslateError(err error) error { return explain(err, w.cause()) }
 
 // explain returns "cause" if a call failed because of a stall, and err otherwise. "cause" is the reason why the call's context
 // was cancelled.
@@ -123,7 +123,7 @@ func (t LivenessTransport) ping(ctx context.Context, call *http.Request) error {
 
 type watchedBody struct {
 	body    io.ReadCloser
-	watcher *Watcher
+	watcher *PingWatcher
 }
 
 func (b watchedBody) Read(p []byte) (int, error) {

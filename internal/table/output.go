@@ -205,7 +205,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 func (o *Output) Close(complete bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if complete {
-		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.AlreadyVerified(nil, outfile.Replace))
+		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.CheckFromVerification(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()
 		}

@@ -8,7 +8,7 @@ import (
 
 // EscapeFormulas adds apostrophes so that a spreadsheet does not run a cell as a formula. Its second argument is the file's
 // separator.
-func TestEscapeFormulasVectors(t *testing.T) {
+func TestEscapedFormulasMatchVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/text.json")
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestEscapeFormulasVectors(t *testing.T) {
 
 // A spreadsheet may split at commas even if the file uses semicolons, so a formula after a comma is escaped too. Amounts are
 // not.
-func TestEscapeFormulasWithSemicolonSeparator(t *testing.T) {
+func TestFormulaAfterCommaIsAlwaysEscaped(t *testing.T) {
 	for cell, want := range map[string]string{"a,=1": "a,'=1", "a,-b": "a,'-b", "-1,5": "-1,5", "10,- €": "10,- €"} {
 		if got := EscapeFormulas(cell, ';'); got != want {
 			t.Errorf("%q: got %q, want %q", cell, got, want)

@@ -6,8 +6,8 @@ import (
 )
 
 // SleepIfMonthEndsWithin(time.Hour) sleeps until the next month if at most an hour of this one is left. Time is virtual here.
-func TestSleepIfMonthEndsWithin(t *testing.T) {
-	InVirtualTime(t, func(t *testing.T) {
+func TestHelperSleepsOnlyNearEndOfMonth(t *testing.T) {
+	RunInVirtualTime(t, func(t *testing.T) {
 		newYear := time.Date(2051, time.January, 1, 0, 0, 0, 0, time.UTC)
 		for _, c := range []struct{ from, want time.Time }{
 			{newYear.Add(-61 * time.Minute), newYear.Add(-61 * time.Minute)}, // more than an hour is left: no wait

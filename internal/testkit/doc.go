@@ -1,4 +1,4 @@
-// Package testkit provides common test helpers: keys (Key), polling (Eventually), free ports (FreeAddress), time (InVirtualTime,
+// Package testkit provides common test helpers: keys (Key), polling (Eventually), free ports (FreeAddress), time (RunInVirtualTime,
 // SleepIfMonthEndsWithin) and external programs (ToolPath). Its subpackages provide processes and larger fixtures. On Linux, a
 // test binary that imports testkit skips fsync, unless it is built with the e2e tag.
 //

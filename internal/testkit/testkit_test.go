@@ -14,7 +14,7 @@ import (
 )
 
 // The vector is test 1 of RFC 8032, section 7.1.
-func TestSeededKey(t *testing.T) {
+func TestSeededKeyMatchesRFC8032(t *testing.T) {
 	key := SeededKey(must(hex.DecodeString("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")))
 	const want = "e5564300c360ac729086e2cc806e828a"
 	if got := hex.EncodeToString(must(key.Sign(nil))[:16]); got != want {
@@ -23,7 +23,7 @@ func TestSeededKey(t *testing.T) {
 }
 
 // Polling ends soon after the condition holds. If it never holds, the time limit or the context ends it with the last error.
-func TestPoll(t *testing.T) {
+func TestPollingEndsOnSuccessOrTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		due := time.Now().Add(time.Second)
 		Eventually(t, "a second has passed", func() bool { return time.Now().After(due) })

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// InVirtualTime runs the test in a synctest bubble, where time advances only while all goroutines are blocked. Servers in the
+// RunInVirtualTime runs the test in a synctest bubble, where time advances only while all goroutines are blocked. Servers in the
 // bubble must use package memnet.
 //
 // The clock starts at a fixed time, so no test crosses the end of a day or a month by chance. The fixed time is later than the
 // process's start, because clock.SinceStart measures from that start. The clock keeps running after the test's cleanups, so that
 // goroutines that only wait for a timer can exit.
-func InVirtualTime(t *testing.T, test func(*testing.T)) {
+func RunInVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	start := time.Date(2050, time.June, 10, 1, 0, 0, 0, time.UTC)
 	synctest.Test(t, func(t *testing.T) {

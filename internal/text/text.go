@@ -35,8 +35,8 @@ func EscapeControls(s string) string {
 	return b.String()
 }
 
-// EscapeLines applies EscapeControls to each line of a text that dcann wrote itself, and keeps the line breaks.
-func EscapeLines(s string) string {
+// EscapeControlsKeepingNewlines applies EscapeControls to each line of a text that dcann wrote itself, and keeps the line breaks.
+func EscapeControlsKeepingNewlines(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, line := range lines {
 		lines[i] = EscapeControls(line)
@@ -52,8 +52,8 @@ func PrefixIfNotEmpty(prefix, s string) string {
 	return prefix + s
 }
 
-// Plural returns a number with its noun, such as "1 file" or "2 files".
-func Plural(n int, singular, plural string) string {
+// CountWithNoun returns a number with its noun, such as "1 file" or "2 files".
+func CountWithNoun(n int, singular, plural string) string {
 	if n == 1 {
 		return "1 " + singular
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 // EscapeControls escapes everything that a terminal would interpret: control characters, bidirectional text controls, and invalid
 // UTF-8.
-func TestEscapeControls(t *testing.T) {
+func TestControlCharactersAreEscaped(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{
 		{"Vault “Ünö” 数据 …", "Vault “Ünö” 数据 …"},
@@ -19,7 +19,7 @@ func TestEscapeControls(t *testing.T) {
 			t.Errorf("%q is shown as %q: expected %q", tt.text, got, tt.want)
 		}
 	}
-	if got := EscapeLines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
+	if got := EscapeControlsKeepingNewlines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
 		t.Errorf("EscapeLines gives %q: expected the newline unchanged, and ESC escaped", got)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-func TestElapsedTimeAcrossWallClockJumps(t *testing.T) {
+func TestElapsedTimeIncludesOnlyForwardClockJumps(t *testing.T) {
 	start := time.Now()
 	later := start.Add(time.Minute)
 	for wallStep, want := range map[time.Duration]time.Duration{0: time.Minute, time.Hour: time.Hour + time.Minute, -time.Hour: time.Minute} {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestSleep(t *testing.T) {
+func TestSleepReturnsEarlyIfContextEnds(t *testing.T) {
 	for _, c := range []struct {
 		name                    string
 		duration, timeout, took time.Duration

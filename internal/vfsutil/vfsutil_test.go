@@ -39,7 +39,7 @@ func TestNewFilesAndDirectoriesSurvivePowerFailure(t *testing.T) {
 
 // A file can be created in a directory that is writable but not readable. Root can read any directory, so as root the test only
 // shows that the file is created.
-func TestCreateInWriteOnlyDirectory(t *testing.T) {
+func TestFileCanBeCreatedInWriteOnlyDirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o300); err != nil {
@@ -52,7 +52,7 @@ func TestCreateInWriteOnlyDirectory(t *testing.T) {
 }
 
 // Create never overwrites a file, Replace does, and RemoveTemporaryFiles deletes what an interrupted write left behind.
-func TestReplace(t *testing.T) {
+func TestFileIsOverwrittenOnlyByReplace(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")
 	if err := durable.Create(path, []byte("old"), 0o600); err != nil {

@@ -20,8 +20,8 @@ type ChangeStamp struct {
 	more   []ChangeCounter
 }
 
-// Include adds counter to the stamp, unless counter is already in st.inline.
-func (st *ChangeStamp) Include(counter ChangeCounter) {
+// AddCounter adds counter to the stamp, unless counter is already in st.inline.
+func (st *ChangeStamp) AddCounter(counter ChangeCounter) {
 	for _, y := range st.inline[:min(st.n, len(st.inline))] {
 		if counter == y {
 			return

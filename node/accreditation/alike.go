@@ -69,7 +69,7 @@ func keysOf(e *Entry) []string {
 
 // plainName reduces a name to its letters and digits, without its legal form. Letters that look like Latin ones become Latin.
 func plainName(name string) string {
-	name = strings.Map(asLatin, names.Fold(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some letters' shapes
+	name = strings.Map(asLatin, names.FoldForSearch(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some letters' shapes
 	words := strings.FieldsFunc(strings.ReplaceAll(name, ".", ""), func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) })
 	return strings.Join(names.WithoutLegalForm(words), "")
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Names that a reader could confuse must match, in both directions. Each key of the table is two names with "|" between.
-func TestLookAlikes(t *testing.T) {
+func TestConfusableNamesAreDetected(t *testing.T) {
 	if len(foreignLetters) != len(latinLetters) {
 		t.Fatalf("%d foreign and %d Latin letters: expected as many of each", len(foreignLetters), len(latinLetters))
 	}

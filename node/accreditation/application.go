@@ -197,8 +197,8 @@ func (p *Application) Summary() string {
 	return strings.Join(parts, "; ")
 }
 
-// Describe lists the details that an approval would confirm, and flags those that have changed. epoch is the value of --epoch.
-func (p *Application) Describe(epoch uint64) []string {
+// DescribeApproval lists the details that an approval would confirm, and flags those that have changed. epoch is the value of --epoch.
+func (p *Application) DescribeApproval(epoch uint64) []string {
 	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.PrefixIfNotEmpty(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
 	if p.handedIn {

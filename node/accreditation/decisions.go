@@ -265,9 +265,9 @@ func (f *DecisionFile) Describe() []string {
 	}
 
 	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
-		text.Plural(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(DocumentsRequested))
+		text.CountWithNoun(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(DocumentsRequested))
 	if suspended > 0 {
-		total += "; " + text.Plural(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
+		total += "; " + text.CountWithNoun(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
 	}
 	return slices.Concat(left, signed, []string{total})
 }

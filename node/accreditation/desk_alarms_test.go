@@ -67,7 +67,7 @@ func TestClerkIsWarnedIfOutdatedDecisionsAreSubmitted(t *testing.T) {
 	})
 }
 
-func TestClerkIsWarnedIfDeclinedRenameIsLaterAccredited(t *testing.T) {
+func TestClerkIsWarnedIfDeclinedNameIsAccredited(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		const alarm = "Accredited without your approval"
 		id := c.apply("Evergreen")

@@ -104,7 +104,7 @@ func TestClerkPageCachesOrganisationList(t *testing.T) {
 	})
 }
 
-func TestClerkPageWithSlowOrganisationList(t *testing.T) {
+func TestClerkPageDoesNotWaitForSlowRefresh(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		approved := c.apply("Evergreen")
 		for i := range 14 {

@@ -73,7 +73,7 @@ func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck 
 		}
 	default:
 		c.Detail += fmt.Sprintf("the file does not list %s: it has %s", id,
-			text.Plural(len(f.listed), "other identifier", "other identifiers"))
+			text.CountWithNoun(len(f.listed), "other identifier", "other identifiers"))
 		if f.wrong > 0 {
 			c.Detail += fmt.Sprintf(", and line %d is not one identifier alone", f.wrong)
 		}

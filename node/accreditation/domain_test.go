@@ -48,7 +48,7 @@ func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	}
 }
 
-func TestDomainAtPrivateAddressRequiresAllowPrivateFlag(t *testing.T) {
+func TestDomainAtPrivateAddressIsRefusedByDefault(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))

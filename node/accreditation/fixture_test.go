@@ -78,7 +78,7 @@ type country struct {
 // inCountry runs a parallel test in virtual time, with a new country.
 func inCountry(t *testing.T, test func(*testing.T, *country)) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := &country{t: t, companyKey: testkit.Key()}
 		c.startNode()
 

@@ -75,7 +75,7 @@ func TestDomainIsConfirmedOnlyIfFileListsApplicant(t *testing.T) {
 		return func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, text) }
 	}
 
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for _, test := range []struct {
 			answer         http.HandlerFunc
 			result, detail string

@@ -40,7 +40,7 @@ func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answe
 // The DID metadata and the JWK Sets reflect each change of an organisation's status, even when they are served from a cache.
 func TestDIDMetadataAndJWKSReflectAccreditationStatus(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.organisation("Vault", "https://a.example/")
 		expect := func(status registry.OrgStatus, epoch uint64) {
@@ -108,9 +108,9 @@ func (cutOffCluster) CheckBoundedRead() error {
 	return registry.Errorf(registry.Unavailable, "no leader")
 }
 
-func TestJWKSWithAccreditationFilterIsNeverServedStale(t *testing.T) {
+func TestFilteredJWKSIsNeverStale(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		path := jwksPath(vault.id)
@@ -130,7 +130,7 @@ func TestJWKSWithAccreditationFilterIsNeverServedStale(t *testing.T) {
 
 func TestDIDMetadataGivesReasonForWithheldStrands(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		first := b.home.provider("https://a.example/")
 		second := b.home.provider("https://b.example/")
@@ -157,7 +157,7 @@ func TestDIDMetadataGivesReasonForWithheldStrands(t *testing.T) {
 // The passport moves abroad, but its vault stays in the old country. The new country's node must not report the vault as absent.
 func TestDocumentWithForeignVaultIsReportedAsIncomplete(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
@@ -189,9 +189,9 @@ func TestDocumentWithForeignVaultIsReportedAsIncomplete(t *testing.T) {
 	})
 }
 
-func TestApprovalRoute(t *testing.T) {
+func TestApprovalMustMatchItsOperation(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, vault, _ := f.passportWithProvider("https://a.example/")
 

@@ -21,7 +21,7 @@ import (
 // Every read response must report the node's staleness, measured before the lookup. Write responses must not report it.
 func TestReadResponseIncludesStaleness(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -96,7 +96,7 @@ func TestReadResponseIncludesStaleness(t *testing.T) {
 // still be rejected if the data is then too old.
 func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -119,7 +119,7 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 // A write that lands after the staleness is measured, but before the lookup, must appear in the response.
 func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -151,7 +151,7 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 // The response to a write must carry the Raft index of its entry, even on a node that has not applied the entry yet.
 func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -219,7 +219,7 @@ func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 // lagging copy. If it cannot catch up, it must respond with Unavailable.
 func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
@@ -268,7 +268,7 @@ func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 // TestEvery503ResponseHasRetryAfterHeader checks that every 503 has Retry-After, and that every wait for the cluster has a timeout.
 func TestEvery503ResponseHasRetryAfterHeader(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{onWait: func(ctx context.Context) {
 			if deadline, ok := ctx.Deadline(); !ok || time.Until(deadline) > wire.MaxWait {
 				t.Errorf("the cluster call has the deadline %v, want one within %v", deadline, wire.MaxWait)
@@ -356,7 +356,7 @@ func TestEvery503ResponseHasRetryAfterHeader(t *testing.T) {
 // lost its leader rejects the read at once.
 func TestJustStartedNodeFallsBackToLinearizableRead(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		late := registry.Errorf(registry.Unavailable, "too old")
 		asked, heard := 0, false
 		cl := &faultyCluster{

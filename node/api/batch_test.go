@@ -32,9 +32,9 @@ func ndjson[T any](t testing.TB, body []byte) []T {
 }
 
 // A batch lookup returns one line for each identifier, in order. A bad identifier fails only its own line.
-func TestResolveBatch(t *testing.T) {
+func TestBatchLookupReturnsOneLinePerIdentifier(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var known []registry.ID
 		for range 5 {
@@ -131,9 +131,9 @@ func TestResolveBatch(t *testing.T) {
 
 // Results come in the order of the lines, and lines for the same identifier are applied in order. When a line fails, the later
 // lines for its identifier fail too, but other lines are unaffected.
-func TestOperationBatch(t *testing.T) {
+func TestBatchIsAppliedInOrderForEachPassport(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		const width = 40
 		parties := make([]*party, width)
@@ -223,9 +223,9 @@ func TestOperationBatch(t *testing.T) {
 
 // The first line identifies its passport, but its signer is not a valid key. The second line is valid, but must be skipped
 // because it is for the same passport.
-func TestMalformedBatchLineBlocksLaterLinesForSamePassport(t *testing.T) {
+func TestBatchSkipsPassportAfterItsLineIsMalformed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		good := p.sign(nil)
@@ -242,9 +242,9 @@ func TestMalformedBatchLineBlocksLaterLinesForSamePassport(t *testing.T) {
 	})
 }
 
-func TestOperationBatchLimits(t *testing.T) {
+func TestOversizedBatchIsRejected(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		post := func(body []byte) answer { return f.post(wire.PathBatch, wire.TypeNDJSON, body) }
 		if a := post(nil).want(t, 200); len(a.body) != 0 {
@@ -301,7 +301,7 @@ func (e *endlessBody) Read(p []byte) (int, error) {
 // pending.
 func TestOrganisationListCanBeFilteredAndPaged(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		tag := rand.Text()
 		var all []registry.ID
@@ -365,9 +365,9 @@ func TestOrganisationListCanBeFilteredAndPaged(t *testing.T) {
 
 // Paging through a history yields every operation once, in order. A private strand is disclosed neither in the history nor in the
 // record.
-func TestHistoryPages(t *testing.T) {
+func TestPagedHistoryIncludesEachOperationOnce(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://v.example/")
 		holder, _ := f.passport(provider)

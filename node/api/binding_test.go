@@ -11,9 +11,9 @@ import (
 
 // The requests follow the HTTP(S) binding of DID Resolution. The table has two placeholders: "DID" is a passport with the
 // services strand-1 and strand-2, and "NOBODY" is a DID without a record.
-func TestDIDResolutionHTTPBinding(t *testing.T) {
+func TestDIDResolutionConformsToHTTPBinding(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://vault.example/")
 		holder, disclosures := f.passport(provider, provider)

@@ -74,11 +74,11 @@ var trustLoopbackProxy = func(c *Config) { c.TrustedProxies = []netip.Prefix{net
 // Batches whose bodies stall halfway must not delay other clients' batches.
 func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: trustLoopbackProxy})
 		for _, c := range []struct {
 			path, contentType, part, whole string
-			budget                         *limit.Budget
+			budget                         *limit.ResourceBudget
 			share                          int
 		}{
 			{
@@ -112,7 +112,7 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 // must be released.
 func TestSlowRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			trustLoopbackProxy(c)
 			c.BodySilence = 300 * time.Millisecond

@@ -22,7 +22,7 @@ import (
 // a request ends, its slot is released.
 func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 		const (
 			header = "X-Forwarded-For"
@@ -30,7 +30,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			other  = "192.0.2.2"
 		)
 
-		running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
+		running := func(b *limit.ResourceBudget) int { return int(heldBy(b, one)) }
 		expectRefused := func(a answer) {
 			t.Helper()
 			if p := a.problem(t, registry.Quota); p.Cause != "rate-limit" || p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
@@ -56,7 +56,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 		// Check the limits on batches of operations and of identifiers.
 		for _, c := range []struct {
 			path, contentType, body string
-			budget                  *limit.Budget
+			budget                  *limit.ResourceBudget
 			maximum                 int
 		}{
 			{path: wire.PathBatch, contentType: wire.TypeNDJSON, body: "1\n", budget: f.Limits.Batches, maximum: wire.MaxBatchesPerAddress},
@@ -106,7 +106,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 }
 
 // heldBy returns how much of the budget b an address is using.
-func heldBy(b *limit.Budget, addr string) int64 {
+func heldBy(b *limit.ResourceBudget, addr string) int64 {
 	return b.UsedBy(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
@@ -114,7 +114,7 @@ func heldBy(b *limit.Budget, addr string) int64 {
 // for a disconnected client.
 func TestBatchProcessingMayOutlastBodyReadDeadline(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) { c.BodySilence = time.Second },
@@ -140,9 +140,9 @@ func TestBatchProcessingMayOutlastBodyReadDeadline(t *testing.T) {
 }
 
 // Clients that announce a body but do not send it must leave memory for other requests.
-func TestRequestUsesSmallMemoryReservationUntilBodyArrives(t *testing.T) {
+func TestLittleMemoryIsReservedUntilBodyArrives(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		w, answered := f.startPost(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
@@ -166,7 +166,7 @@ var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 // The table of budgets in limits.md must match the API's constants. A test in package node covers the table's first rows.
 func TestDocumentedLimitsMatchCode(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		text, err := os.ReadFile("../../docs/reference/limits.md")
 		if err != nil {
 			t.Fatal(err)

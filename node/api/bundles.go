@@ -33,8 +33,8 @@ func (s proofHandlers) bundlesAsJSON(c *echo.Context) error {
 }
 
 // serveBundles sends the proofs of several records under one checkpoint. That is expensive, so the response is rendered as a
-// lookup.Page: it waits in a queue, and pauses between steps while the machine is overloaded.
-func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
+// lookup.ThrottledPage: it waits in a queue, and pauses between steps while the machine is overloaded.
+func (s proofHandlers) serveBundles(c *echo.Context, as lookup.ListFormat) error {
 	r := c.Request()
 	if err := lookup.CheckContentType(r, wire.TypeJSON); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 		return err
 	}
 
-	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(r)}
+	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(r)}
 	defer memory.Release()
 	body, err := s.ReadBody(c, wire.MaxBundlesBytes, &memory)
 	if err != nil {
@@ -77,7 +77,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 	}
 	at.Sealed = s.sealedValue() // the header Dcann-Sealed: the size of the published log
 
-	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.Page) error {
+	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.ThrottledPage) error {
 		if err := s.renderBundles(ctx, c, p, ids, policyFrom); err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
 // policyFrom entries of the policy's history, which the client has already.
 func (s proofHandlers) renderBundles(
-	ctx context.Context, c *echo.Context, p *lookup.Page, ids []registry.ID, policyFrom uint64,
+	ctx context.Context, c *echo.Context, p *lookup.ThrottledPage, ids []registry.ID, policyFrom uint64,
 ) error {
 	p.ContentType = lookup.ValueNDJSON
 	p.Body = make([]byte, 0, len(ids)*typicalPartBytes)
@@ -159,13 +159,13 @@ func (s proofHandlers) renderBundles(
 		if lines%lookup.EntriesPerRenderStep != 0 {
 			return nil
 		}
-		return p.Yield(ctx)
+		return p.PauseIfOverloaded(ctx)
 	})
 
 	if err != nil && !errors.Is(err, errPageFull) {
 		return err
 	}
-	return p.Yield(ctx)
+	return p.PauseIfOverloaded(ctx)
 }
 
 // bundleListOf converts a response of POST /v1/bundles into the format of POST /v1/bundles.json. In the input, the first line is

@@ -21,9 +21,9 @@ var sealDependentFields = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size 
 
 // A bundle is a record with its proofs. In a batch response, the first line holds the data that all bundles share. Each further
 // line holds the rest of one bundle.
-func TestBundleBatchMatchesSingleBundles(t *testing.T) {
+func TestBatchReturnsSameBundlesAsSingleRequests(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 
 		// The batch asks for records in many states, and for one of them twice.

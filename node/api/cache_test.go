@@ -19,7 +19,7 @@ import (
 // change is acknowledged, every representation of the passport must show it.
 func TestProviderChangeInvalidatesCache(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://v0.example/")
 
@@ -74,9 +74,9 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 }
 
 // A read with If-None-Match gets 304 while the response is unchanged, and 200 with a new ETag once it has changed.
-func TestConditionalReads(t *testing.T) {
+func TestConditionalReadReturns304IfUnchanged(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://v.example/")
 		for _, path := range []string{wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id)} {
@@ -108,7 +108,7 @@ func TestConditionalReads(t *testing.T) {
 // Once the time finalAt has passed, responses must omit it, even if they were cached before.
 func TestCachedResponseExpiresWhenChangeBecomesFinal(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
 
@@ -139,7 +139,7 @@ func TestCachedResponseExpiresWhenChangeBecomesFinal(t *testing.T) {
 
 func TestCacheEvictsOnlyIdleResponses(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		idle, _ := f.passport()
 		popular, _ := f.passport()
@@ -180,7 +180,7 @@ func (f *fixture) cacheHits() float64 {
 // A response is cached after its second request, and noCache bypasses the cache.
 func TestResponseIsCachedAfterSecondRequest(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		path := wire.PathIdentifiers + string(p.id)

@@ -58,7 +58,7 @@ func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party
 // a quarter, and decompress to the plain response.
 func TestLongResponsesAreCompressed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{})
 		list := slices.Repeat([]registry.ID{holder.id}, 200)
 		ids, err := wire.Encode(list)
@@ -123,7 +123,7 @@ func TestLongResponsesAreCompressed(t *testing.T) {
 // Each content coding of openapi.yaml has its own strong ETag, which works in If-None-Match.
 func TestEachContentEncodingHasItsOwnETag(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		seen := make(map[string]bool)
 		for _, coding := range []string{"identity", "gzip", "zstd"} {
@@ -144,7 +144,7 @@ func TestEachContentEncodingHasItsOwnETag(t *testing.T) {
 // are cached exactly as they are sent.
 func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{})
 		for _, path := range []string{
 			wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id), wire.PathRegistry,
@@ -165,7 +165,7 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 
 func TestResponseIsUncompressedWhenMemoryIsShort(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{api: func(c *Config) { c.MemoryBytes = lookup.CompressorBytes }})
 		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if a.Header.Get("Content-Encoding") != "" {
@@ -177,7 +177,7 @@ func TestResponseIsUncompressedWhenMemoryIsShort(t *testing.T) {
 // A resolver on a slow link depends on compressed bundles.
 func TestBundlesAreCompressed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		holder, _, _ := f.passportWithProvider("https://vault.example/")
 		f.trust()

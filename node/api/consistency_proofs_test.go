@@ -11,7 +11,7 @@ import (
 
 func TestBundleResponsesIncludeConsistencyProof(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		f.trust()
 		old := f.store.Log().CurrentPublication()

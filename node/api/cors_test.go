@@ -45,7 +45,7 @@ func (c *sharedCache) get(origin string) http.Header {
 // headers even if a different client filled the shared cache.
 func TestBrowserCanReadHeadersBehindSharedCache(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		record := wire.RecordPath(holder.id)

@@ -133,7 +133,7 @@ func (d manualCluster) CheckBoundedRead() error          { return nil }
 func (d manualCluster) ReadIndex(context.Context) error  { return nil }
 func (d manualCluster) Staleness() (time.Duration, bool) { return 0, true }
 func (d manualCluster) AppliedIndex() uint64 {
-	index, _ := d.st.Applied()
+	index, _ := d.st.AppliedIndexAndTerm()
 	return index
 }
 
@@ -204,7 +204,7 @@ func (d manualCluster) create(t *testing.T) {
 
 // If a new timeline begins while a stream is open, the stream continues only if the log still has every entry that the stream has
 // sent. A recovered node may have to discard entries that it has already served.
-func TestOpenEventStreamAfterTimelineChange(t *testing.T) {
+func TestStreamSurvivesNewTimelineUnlessEntriesAreLost(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
@@ -282,7 +282,7 @@ func TestOpenEventStreamAfterTimelineChange(t *testing.T) {
 		t.Errorf("after the new timeline the cursor is %s, want %d.3", e.Cursor, secondTimeline)
 	}
 
-	d.apply(t, state.TimelineProposal(st.NextPosition(), 0)) // the log keeps every entry that the stream "fresh" has read
+	d.apply(t, state.TimelineProposal(st.NextLogPosition(), 0)) // the log keeps every entry that the stream "fresh" has read
 	event(fresh)
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(st.Timelines().Current().Number, 5) {

@@ -45,7 +45,7 @@ func newKey(id string, uses ...registry.Use) registry.Key {
 // A key counts as stolen if its retirement is backdated, or if it is removed without being retired.
 func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		vault.update(func(r *registry.Record) {
@@ -96,7 +96,7 @@ func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 // If an update adds a key and is later undone, the key appears in no DID document, not even in that update's version.
 func TestDIDDocumentOmitsKeyAddedByUndoneUpdate(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		strong, weak := vault.rotation[0], testkit.Key()

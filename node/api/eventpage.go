@@ -96,7 +96,7 @@ func (p *eventPages) put(from renderVersion, want *eventQuery, page *eventPage) 
 
 // cachedPage returns the query's page if another stream has rendered it, and otherwise nil.
 func (s *eventHandlers) cachedPage(want *eventQuery) *eventPage {
-	return s.pageCache.get(s.renderVersion(), s.state.NextPosition(), want)
+	return s.pageCache.get(s.renderVersion(), s.state.NextLogPosition(), want)
 }
 
 func (s *eventHandlers) renderVersion() renderVersion {
@@ -113,7 +113,7 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 
 	began := time.Now()
 	from := s.renderVersion()
-	end := s.state.NextPosition()
+	end := s.state.NextLogPosition()
 	if page := s.cachedPage(want); page != nil {
 		s.Throttle.PauseIfOverloaded(began.Add(-page.took)) // count the time twice: sending a page costs about as much as rendering it
 		return page, nil

@@ -38,11 +38,11 @@ func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
 		return err
 	}
 
-	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.Page) error { return s.renderEventList(ctx, p, want) })
+	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.ThrottledPage) error { return s.renderEventList(ctx, p, want) })
 }
 
 // renderEventList writes the events after want.after. It adds the JSON member "next" unless it has reached the end of the log.
-func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, want eventQuery) error {
+func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.ThrottledPage, want eventQuery) error {
 	const opening = `{"events":[`
 	p.Body = append(p.Body, opening...)
 

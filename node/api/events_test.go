@@ -115,7 +115,7 @@ func (w *eventReader) event() wire.Event {
 // reveal only a hashed subject.
 func TestEventStreamDeliversChangesInOrder(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, d := f.passportWithProvider("https://v.example/")
 		holder.update(nil)
@@ -192,7 +192,7 @@ func TestEventStreamDeliversChangesInOrder(t *testing.T) {
 // node has reached that position, the cursor is from another history, and is rejected.
 func TestFutureCursorIsRejectedUnlessNodeLags(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -216,7 +216,7 @@ func TestFutureCursorIsRejectedUnlessNodeLags(t *testing.T) {
 		}
 
 		cl.onReadIndex = func() { // simulates a lagging node that catches up during ReadIndex
-			for i := 0; f.store.NextPosition() < beyond.Next; i++ {
+			for i := 0; f.store.NextLogPosition() < beyond.Next; i++ {
 				if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
 					t.Error(err)
 				}
@@ -234,11 +234,11 @@ func TestFutureCursorIsRejectedUnlessNodeLags(t *testing.T) {
 // A live stream sends heartbeats and new events, both as NDJSON (w) and as server-sent events (s).
 func TestLiveEventStreamSendsHeartbeatsAndNewEvents(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		present := f.store.Timelines().Current().Number
-		start := wire.CursorAt(present, f.store.NextPosition()-1)
+		start := wire.CursorAt(present, f.store.NextLogPosition()-1)
 		w := f.followEvents(wire.EventsPath(start, 0, true))
 		s := f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/html, text/event-stream")
 		w.next(func(line string) bool { return line == "" })  // a heartbeat
@@ -292,7 +292,7 @@ func TestLiveEventStreamSendsHeartbeatsAndNewEvents(t *testing.T) {
 // are no new events, which that node cannot know.
 func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -321,7 +321,7 @@ func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 // A stream ends after Config.StreamLife. The client reconnects, and misses no event.
 func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.StreamLife, c.Heartbeat = 100*time.Millisecond, time.Hour }})
 		f.followEvents(wire.PathEvents).drain()
 		c, err := client.New(f.url, client.Options{Transport: memnet.Transport()})
@@ -337,7 +337,7 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 		var ended int
 		var written []uint64
 		err = c.Events(t.Context(), client.Follow{
-			After: wire.CursorAt(0, f.store.NextPosition()-1), Live: true,
+			After: wire.CursorAt(0, f.store.NextLogPosition()-1), Live: true,
 			Disconnected: func(error) {
 				ended++
 				if ended <= streamCount {
@@ -363,7 +363,7 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 // A stream beyond MaxStreams is refused, until one of the open streams ends.
 func TestConcurrentEventStreamsAreLimited(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.MaxStreams = 2 }})
 		f.followEvents(wire.PathEvents)
 		w := f.followEvents(wire.PathEvents)
@@ -415,7 +415,7 @@ func (w lineCounter) Write(b []byte) (int, error) {
 // A stream that is waiting for events must retain neither its last page, here about 30 KiB, nor a buffer. The test is not
 // parallel, because it measures the memory of the process.
 func TestIdleStreamsHoldNoBuffers(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = time.Hour }})
 		f.passports(130)
 		eventCount := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
@@ -456,9 +456,9 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 
 // Close must also end a stream that is so far behind that it never waits for new events. A client that does not follow the log
 // must get a read error, because a clean end would imply that it has received all events.
-func TestCloseEndsLaggingEventStream(t *testing.T) {
+func TestLaggingStreamEndsWhenServerCloses(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		f.passports(300) // more than fit into a buffer
 		f.Close()
@@ -489,7 +489,7 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 // must then end.
 func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.WriteTimeout = 200 * time.Millisecond }})
 		p, _ := f.passport()
 		body := []byte("[" + strings.Repeat(`"`+string(p.id)+`",`, wire.MaxResolve-1) + `"` + string(p.id) + `"]`)

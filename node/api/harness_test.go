@@ -34,7 +34,7 @@ import (
 const country = registry.Country("zz")
 
 // fixture is a registry with one real node, which keeps its state and Raft log in a temporary directory, and serves on the
-// in-memory network. Tests use it inside testkit.InVirtualTime, so that no timeout depends on the machine's speed.
+// in-memory network. Tests use it inside testkit.RunInVirtualTime, so that no timeout depends on the machine's speed.
 type fixture struct {
 	testing.TB
 	*Server

@@ -40,7 +40,7 @@ func (s recordHandlers) history(c *echo.Context) error {
 	if s.state.Policy() == nil {
 		return s.noPolicy()
 	}
-	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.Page) error { return s.renderHistory(ctx, p, id, after) })
+	return s.ServePage(c, at, limit, func(ctx context.Context, p *lookup.ThrottledPage) error { return s.renderHistory(ctx, p, id, after) })
 }
 
 func historyQuery(q url.Values) (after *uint64, limit int, err error) {
@@ -57,7 +57,7 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 
 // renderHistory writes a wire.History with the operations whose sequence number is greater than *after. A nil pointer selects all
 // operations. It reads p.NextRenderStepSize() operations at a time, until the page is full.
-func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id registry.ID, after *uint64) error {
+func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.ThrottledPage, id registry.ID, after *uint64) error {
 	p.Body = append(p.Body, `{"operations":[`...)
 	more := true
 	first := true

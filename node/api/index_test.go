@@ -14,7 +14,7 @@ import (
 
 func TestHomePageDoesNotEchoRequestData(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		request := httptest.NewRequest(http.MethodGet, "http://reflected.example/?q=reflected", nil)
 		request.Header.Set("X-Forwarded-Host", "reflected.example")
@@ -30,7 +30,7 @@ func TestHomePageDoesNotEchoRequestData(t *testing.T) {
 
 func TestHomePageWarnsOfUnreachableVoters(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for _, c := range []struct {
 			voters lookup.Voters
 			banner string
@@ -59,9 +59,9 @@ func TestHomePageWarnsOfUnreachableVoters(t *testing.T) {
 	})
 }
 
-func TestHomePageExampleLookupReturnsNotFound(t *testing.T) {
+func TestExampleOnHomePageReturns404(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		page := f.get("/").want(t, http.StatusOK).body
 		example := regexp.MustCompile(`v1/records/did:[a-z0-9:]+`).Find(page)

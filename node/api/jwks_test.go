@@ -47,7 +47,7 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 // empty. A node and a resolver must agree.
 func TestJWKSetContainsOnlyActiveSigningKeys(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		expect := func(p *party, keys ...registry.Key) {
 			t.Helper()
@@ -96,7 +96,7 @@ func TestJWKSetContainsOnlyActiveSigningKeys(t *testing.T) {
 // A request for the JWK Set gets the same status, header names and Cache-Control as a request for the record, even on errors.
 func TestJWKSetAndRecordHaveSameHeadersAndErrors(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		absent := registry.OpIDOf([32]byte{1})

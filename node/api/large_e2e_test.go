@@ -14,17 +14,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This is TestRandomRequests with at least 4000 requests.
-func TestManyRandomRequests(t *testing.T) {
+// This is TestAPIMatchesOpenAPIForRandomRequests with at least 4000 requests.
+func TestAPIMatchesOpenAPIForManyRandomRequests(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 4000) })
+	testkit.RunInVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 4000) })
 }
 
 // A search that finds no match must end its page after examining maxExamined organisations, and return a cursor for the next
 // page.
 func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		key := testkit.Key()
 		var body []byte

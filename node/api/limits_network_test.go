@@ -34,7 +34,7 @@ func (f *fixture) createFrom(address string) bool {
 
 func TestCreationLimitCanBeSetPerNetwork(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 			c.CreationsPerHour = 2

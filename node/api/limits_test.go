@@ -24,7 +24,7 @@ import (
 // All clients behind a proxy count as one address unless trusted-proxies lists the proxy. The server log warns of this once.
 func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for _, c := range []struct {
 			what, host, header string
 			from               string // default: 127.0.0.1
@@ -62,7 +62,7 @@ func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 // Each client address has its own rate limit. The test acts as a trusted proxy, and names the client in X-Forwarded-For.
 func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.RequestsPerSecond = 1
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -96,7 +96,7 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 // working.
 func TestMetricsScrapesHaveSeparateRateLimit(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			trustLoopbackProxy(c)
 			c.RequestsPerSecond = 1
@@ -116,7 +116,7 @@ func TestMetricsScrapesHaveSeparateRateLimit(t *testing.T) {
 // instead of 429. Only successful creations count towards the limit.
 func TestCreationLimitAppliesOnlyToSuccessfulCreations(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
 
 		// This is the first of the two creations that the limit allows.
@@ -169,7 +169,7 @@ func TestCreationLimitAppliesOnlyToSuccessfulCreations(t *testing.T) {
 // Invalid, because the leader's clock may differ slightly and the leader might accept that iat.
 func TestQuotaIsEnforcedDespiteClockSkew(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var leader *countingCluster
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },

@@ -64,9 +64,9 @@ func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 
 // The error for a bad cursor must name the offending header or parameter, and must not suggest a value that would also be
 // rejected.
-func TestInvalidCursorErrorMessages(t *testing.T) {
+func TestCursorErrorIdentifiesHeaderOrParameter(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p := f.get(wire.PathEvents+"?after=0", wire.HeaderLastEventID, "x").problem(t, registry.Invalid)
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
@@ -91,7 +91,7 @@ func TestInvalidCursorErrorMessages(t *testing.T) {
 // status, but does after a stream has ended.
 func TestEventSourceIsToldToRetryDuringOutage(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{bounded: registry.Errorf(registry.Unavailable, "no leader")}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c

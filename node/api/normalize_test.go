@@ -16,7 +16,7 @@ import (
 
 func TestHighSSignatureIsAcceptedAndStoredAsLowS(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		vault := f.provider("https://vault.example/")
 		rotation := testkit.NewKeyWithAlgorithm(jws.ES256)
@@ -77,9 +77,9 @@ func TestSignatureNormalizationLeavesBundleUnchanged(t *testing.T) {
 	}
 }
 
-func TestErrorMessagesForCommonJWTMistakes(t *testing.T) {
+func TestCommonJWTMistakesAreExplained(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		for _, route := range []struct{ path, mediaType, typ, end string }{
 			{wire.PathOperations, wire.TypeOperation, registry.TypOperation, "~"},

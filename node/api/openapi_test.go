@@ -36,7 +36,7 @@ func (a answer) conforms(t testing.TB) {
 // openapi.yaml must describe exactly the routes that are registered.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var want, got []string
 		for _, op := range mustLoadContract(t).operations {
@@ -68,7 +68,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 // in these tests must reject unknown members.
 func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, _, _ := f.passportWithProvider("https://vault.example/")
 		a := f.get(wire.RecordPath(alice.id)).want(t, http.StatusOK)
@@ -192,9 +192,9 @@ func TestOpenAPILimitsMatchCode(t *testing.T) {
 	}
 }
 
-func TestInformationalRoutes(t *testing.T) {
+func TestNodeReportsRegistryDetailsAndHealth(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var info wire.Registry
 		decode(t, f.get(wire.PathRegistry).want(t, 200).body, &info)

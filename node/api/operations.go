@@ -111,7 +111,7 @@ var withBundle = map[string]state.CommandType{
 // submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
 // because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
-	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}
+	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
 	if err != nil {

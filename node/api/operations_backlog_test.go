@@ -13,9 +13,9 @@ import (
 
 // Config.ExpectWrite announces a write to the cluster. The announcement must end once the write is parsed, even if parsing fails.
 // Otherwise it would delay all later Raft batches.
-func TestPendingWriteCountIsDecrementedAfterParsing(t *testing.T) {
+func TestWriteIsAnnouncedOnlyUntilParsed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var announced atomic.Int32
 		expect := func() func() {
 			announced.Add(1)

@@ -72,7 +72,7 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 		return err
 	}
 
-	from := s.Limits.Source(r)
+	from := s.Limits.Identify(r)
 	if err := s.Limits.Batches.Acquire(from, 1); err != nil {
 		return err
 	}

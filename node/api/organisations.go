@@ -33,7 +33,7 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.ServePage(c, at, want.Limit, func(ctx context.Context, p *lookup.Page) error {
+	return s.ServePage(c, at, want.Limit, func(ctx context.Context, p *lookup.ThrottledPage) error {
 		return s.renderOrganisations(ctx, p, want)
 	})
 }
@@ -41,7 +41,7 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 // renderOrganisations writes wire.OrganisationPage. It searches for p.NextRenderStepSize() results at a time, until the page is full,
 // the list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined
 // organisations, because a search can be expensive even if it finds little.
-func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page, want state.OrganisationQuery) error {
+func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.ThrottledPage, want state.OrganisationQuery) error {
 	p.Body = append(p.Body, `{"organisations":[`...)
 	now := s.Now()
 	examined := 0
@@ -49,7 +49,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
 
 	for want.Limit = p.NextRenderStepSize(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextRenderStepSize() {
-		views, next, err := s.state.Organisations(want)
+		views, next, err := s.state.SearchOrganisations(want)
 		if err != nil {
 			return err
 		}

@@ -66,7 +66,7 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 // pages must contain every operation.
 func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		id, want := f.longHistory()
 		pages, seqs := 0, []uint64{}
@@ -96,9 +96,9 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 
 // A page of organisations is rendered in steps. No organisation may be lost between two steps, and rendering must stop when the
 // client disconnects.
-func TestOrganisationListPagination(t *testing.T) {
+func TestPagedListIncludesEveryOrganisation(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		const n = 2*lookup.EntriesPerRenderStep + 3
 		for i := range n {
@@ -130,7 +130,7 @@ func TestOrganisationListPagination(t *testing.T) {
 		defer cancel()
 		c := echo.New().NewContext(httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil), httptest.NewRecorder())
 		var rendered int
-		err := f.ServePage(c, lookup.AsOf{}, wire.MaxPage, func(ctx context.Context, p *lookup.Page) error {
+		err := f.ServePage(c, lookup.AsOf{}, wire.MaxPage, func(ctx context.Context, p *lookup.ThrottledPage) error {
 			cancel()
 			err := recordHandlers{f.writes.localState}.renderOrganisations(ctx, p, state.OrganisationQuery{})
 			rendered = wire.MaxPage - p.Left
@@ -160,7 +160,7 @@ func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 // server drops these responses after the write timeout.
 func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const memory = 32 << 20
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) {
@@ -204,7 +204,7 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 // Many unread responses on one HTTP/2 connection count towards the memory budget as if they were on separate connections.
 func TestUnreadHTTP2ResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const memory = 32 << 20
 		protocols := new(http.Protocols)
 		protocols.SetUnencryptedHTTP2(true)

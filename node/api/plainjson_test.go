@@ -28,7 +28,7 @@ func linesOf(values ...jsontext.Value) []byte {
 // A batch lookup returns the same results on both routes: as a JSON array on one, and as NDJSON lines on the other.
 func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 
@@ -61,10 +61,10 @@ func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 // The plain JSON route for bundles returns the first NDJSON line as "policy", and the other lines as "parts".
 func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})
 		alice, vault, _ := f.passportWithProvider("https://a.example/")
-		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
+		f.writes.awaitPublished(t.Context(), f.store.NextLogPosition())
 		for _, ids := range [][]registry.ID{{}, {alice.id, vault.id}} {
 			body := rogue.Must(wire.Encode(ids))
 			var list struct {
@@ -86,7 +86,7 @@ func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 // which must have no effect.
 func TestJSONEventPagesMatchNDJSONStream(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		createPassports(f, 250) // their events exceed eventBytes
 		stream := f.get(wire.PathEvents+"?follow=false", "Accept", wire.TypeJSON).want(t, http.StatusOK).body
@@ -122,7 +122,7 @@ func TestJSONEventPagesMatchNDJSONStream(t *testing.T) {
 
 // A restored registry's log has the prefix COUNTRY/TIMELINE. A generated client sends that prefix as one path segment, so it
 // encodes the slash.
-func TestLogPrefixWithAnEncodedSlash(t *testing.T) {
+func TestLogPrefixCanContainEncodedSlash(t *testing.T) {
 	t.Parallel()
 	router := echo.New()
 	for _, prefix := range logPrefixes {

@@ -25,9 +25,9 @@ func (f *fixture) doUnchecked(method, path string, body []byte, header ...string
 }
 
 // If-Match and If-None-Match must follow RFC 9110, section 13. In the table, TAG is a placeholder for the response's ETag.
-func TestConditionalRequests(t *testing.T) {
+func TestConditionalRequestsFollowRFC9110(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		deactivated, _ := f.passport()
@@ -127,7 +127,7 @@ func TestConditionalRequests(t *testing.T) {
 // A 412 response must name the header whose condition failed, and must not claim that an unchanged ETag has changed.
 func TestStatus412IdentifiesFailedHeader(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		did := wire.PathIdentifiers + string(holder.id)
@@ -150,7 +150,7 @@ func TestStatus412IdentifiesFailedHeader(t *testing.T) {
 // conditional.
 func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		op := holder.sign(nil)
@@ -168,7 +168,7 @@ func TestWriteWithIfMatchIsRefused(t *testing.T) {
 
 func TestHEADOnEventStreamReturnsHeadersAtOnce(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		for accept, want := range map[string]string{"": wire.TypeNDJSON, wire.TypeEventStream: wire.TypeEventStream} {
 			a := f.do("HEAD", wire.PathEvents, nil, "Accept", accept).want(t, http.StatusOK)
@@ -183,7 +183,7 @@ func TestHEADOnEventStreamReturnsHeadersAtOnce(t *testing.T) {
 // TestStatus415IncludesSupportedMediaType checks that 415 names what is supported (RFC 9110, section 15.5.16).
 func TestStatus415IncludesSupportedMediaType(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 
 		// Each row has the request's media type and content coding, followed by the name and value of the response header that

@@ -52,7 +52,7 @@ func (s recordHandlers) private(c *echo.Context) error {
 
 	// Validate the request's age against this node's clock, not s.Now(). s.Now() follows the time of the newest entry, which
 	// never decreases, and so can be far ahead of the holder's clock.
-	v, err := s.state.PrivateView(ask, registry.MillisOf(s.config.Clock.Now()))
+	v, err := s.state.RecordWithPrivateStrands(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
 		return at.SetHeadersIfNotFound(c, err)
 	}

@@ -35,7 +35,7 @@ func (f *fixture) passportWithPrivateStrand() (*party, registry.Disclosure) {
 // with one of the passport's current rotation keys.
 func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, private := f.passportWithPrivateStrand()
 		bob, _ := f.passport()
@@ -85,7 +85,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 // A removed strand that a recovery could still bring back is shown only with ?earlier=true.
 func TestPrivateReadOmitsRemovedStrandsByDefault(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, private := f.passportWithPrivateStrand()
 		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo the change
@@ -104,7 +104,7 @@ func TestPrivateReadOmitsRemovedStrandsByDefault(t *testing.T) {
 // disclosure.
 func TestClientReadsAndVerifiesPrivateStrands(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, private := f.passportWithPrivateStrand()
 		alice.deactivate()

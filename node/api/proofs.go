@@ -166,7 +166,7 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 		return err
 	}
 	if c.Request().Method == http.MethodPost {
-		memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}
+		memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}
 		defer memory.Release()
 		if want.Disclosures, err = s.readDisclosures(c, &memory); err != nil {
 			return err
@@ -178,7 +178,7 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
 		}
-		return s.state.Log().Bundle(ctx, id, want, step)
+		return s.state.Log().BuildBundle(ctx, id, want, step)
 	})
 }
 
@@ -219,7 +219,7 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 
 	// With sealed=true, wait until the whole log is published, and not just the subject's entries. The hash does not identify
 	// those entries, and waiting for only them would reveal when a private strand changes.
-	needed := func() (uint64, error) { return s.state.NextPosition(), nil }
+	needed := func() (uint64, error) { return s.state.NextLogPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
 	})
@@ -229,7 +229,7 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
 // bundle sends the bundle that the prover builds. Most bundles are short, and are built at once. A bundle that turns out to be
-// long is built again as a lookup.Page, which waits in a queue, and pauses while the machine is overloaded.
+// long is built again as a lookup.ThrottledPage, which waits in a queue, and pauses while the machine is overloaded.
 //
 // If the query has sealed=true, this method first waits for the published log to reach the size that the callback "needed"
 // returns.
@@ -261,13 +261,13 @@ func (s proofHandlers) bundle(
 	prove = s.withConsistencyProof(c, prove)
 	body, err := s.shortBundle(c.Request().Context(), prove)
 	if err == nil && len(body) <= lookup.RequestBytes {
-		return (&lookup.Page{Body: body}).Send(c, s.Resources, at)
+		return (&lookup.ThrottledPage{Body: body}).Send(c, s.Resources, at)
 	}
 	if err != nil && !errors.Is(err, errLongBundle) {
 		return at.SetHeadersIfNotFound(c, err)
 	}
 
-	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.Page) error {
+	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.ThrottledPage) error {
 		read := 0
 		defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 		b, err := prove(ctx, func() error {
@@ -275,13 +275,13 @@ func (s proofHandlers) bundle(
 			if read%lookup.EntriesPerRenderStep != 0 {
 				return nil
 			}
-			return p.Yield(ctx)
+			return p.PauseIfOverloaded(ctx)
 		})
 		if err != nil {
 			return err
 		}
 		p.Body = b.JSON()
-		return p.Yield(ctx)
+		return p.PauseIfOverloaded(ctx)
 	})
 }
 

@@ -21,7 +21,7 @@ func (f *fixture) trust() *proof.Trust {
 	f.Helper()
 	testkit.Eventually(f, "the journal is published", func() bool {
 		p := f.store.Log().CurrentPublication()
-		return p != nil && uint64(p.Size) == f.store.NextPosition()
+		return p != nil && uint64(p.Size) == f.store.NextLogPosition()
 	})
 
 	var info wire.Registry
@@ -58,7 +58,7 @@ func newSigningFixture(t testing.TB) *fixture {
 // registry's checkpoint key.
 func TestEachKindOfBundleVerifies(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		trust := f.trust()
 		holder, provider, strand := f.passportWithProvider("https://vault.example/")
@@ -113,7 +113,7 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 // entries needs a token, so a shorter bundle is served even while all tokens are taken.
 func TestRenderingLimitAppliesOnlyToLargeBundles(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		short, _ := f.passport()
 		long, _ := f.passport()
@@ -137,9 +137,9 @@ func TestRenderingLimitAppliesOnlyToLargeBundles(t *testing.T) {
 
 // The log is served as tiles, at "tile/LEVEL/INDEX", with the suffix ".p/WIDTH" for a partial tile. A tile is immutable only if
 // it is full and its URL identifies the log, by the prefix "/zz" or by the timeline number.
-func TestLogTileSizesAndCacheHeaders(t *testing.T) {
+func TestTilesHaveCorrectSizesAndCacheHeaders(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 
 		// 32 × 8 passports fill one tile. With the policy and the seals, the log extends into a second tile.
@@ -197,7 +197,7 @@ func TestLogTileSizesAndCacheHeaders(t *testing.T) {
 // A node without a checkpoint key (the fixture's default) accepts writes, but cannot prove them, and says so.
 func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.PublishWait = time.Millisecond }})
 		holder, _ := f.passport()
 		op := holder.sign(nil)

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// generator generates the requests of TestRandomRequests. It uses the identifiers of a registry that holds records in every
+// generator generates the requests of TestAPIMatchesOpenAPIForRandomRequests. It uses the identifiers of a registry that holds records in every
 // state, so that many requests succeed.
 type generator struct {
 	f        *fixture

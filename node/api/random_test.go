@@ -19,12 +19,12 @@ import (
 
 var randomSeed = flag.Uint64("seed", 1, "make the random requests of this seed")
 
-// TestRandomRequests generates valid and invalid requests from openapi.yaml, and checks the responses against that file. The
+// TestAPIMatchesOpenAPIForRandomRequests generates valid and invalid requests from openapi.yaml, and checks the responses against that file. The
 // server must reject every request that the file forbids, and must not reject an allowed request as malformed. The test continues
 // until each operation has succeeded once.
-func TestRandomRequests(t *testing.T) {
+func TestAPIMatchesOpenAPIForRandomRequests(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 500) })
+	testkit.RunInVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 500) })
 }
 
 // requestAtRandom sends atLeast requests, and then more until each operation has succeeded once. It gives up after
@@ -62,8 +62,8 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 	}
 }
 
-// compoundOperations are the operations whose bodies cannot be generated at random. TestMoveOverHTTP and
-// TestApprovalRoute cover them.
+// compoundOperations are the operations whose bodies cannot be generated at random. TestPassportCanMoveAbroadUsingHTTP and
+// TestApprovalMustMatchItsOperation cover them.
 var compoundOperations = []string{"submitApproval", "submitArrival", "submitDeparture", "postRecordBundle"}
 
 // serve calls the handler directly, which is cheaper than sending r over a connection.

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file generates random parameters and bodies from JSON schemas, for TestRandomRequests.
+// This file generates random parameters and bodies from JSON schemas, for TestAPIMatchesOpenAPIForRandomRequests.
 
 // wrongTexts are values to try for any parameter. Most are invalid, but a few are valid for some types.
 var wrongTexts = []string{

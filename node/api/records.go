@@ -59,7 +59,7 @@ func (o nodeRecords) version(want lookup.Query) (*view.Record, error) {
 
 // Current implements lookup.RecordSource.
 func (o nodeRecords) Current(stamp *view.ChangeStamp, _ *view.Proof) bool {
-	return o.state.IsCurrent(*stamp)
+	return o.state.IsStampCurrent(*stamp)
 }
 
 // BatchHandler implements lookup.RecordSource.

@@ -12,7 +12,7 @@ import (
 
 // Generated clients encode the colons of a path parameter.
 func TestPercentEncodedIdentifierIsDecoded(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		encoded := wire.PathRecords + strings.ReplaceAll(string(alice.id), ":", "%3A")

@@ -17,7 +17,7 @@ func TestConcurrentLookupsDoNotShareResponseBuffers(t *testing.T) {
 	t.Parallel()
 	for name, cacheBytes := range map[string]int64{"cached": 0, "uncached": -1} {
 		t.Run(name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CacheBytes = cacheBytes }})
 
 				var clients sync.WaitGroup

@@ -16,7 +16,7 @@ import (
 
 func TestSlowAndFailedLookupsAreLoggedWithoutPassportID(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		expectLine := func(id registry.ID, want string) {
 			t.Helper()
@@ -40,7 +40,7 @@ func TestSlowAndFailedLookupsAreLoggedWithoutPassportID(t *testing.T) {
 
 func TestMinIndexWaitIsNotLoggedAsSlowRequest(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, _ := f.passport()
 
@@ -54,7 +54,7 @@ func TestMinIndexWaitIsNotLoggedAsSlowRequest(t *testing.T) {
 
 func TestWarningsAboutUnavailabilityAreRateLimited(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c

@@ -52,9 +52,9 @@ func (a answer) wantResult(t testing.TB, kind registry.Kind, members string) {
 	}
 }
 
-func TestDIDResolutionMetadataIncludesErrorDuringOutage(t *testing.T) {
+func TestOutageIsReportedInResolutionMetadata(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.PathIdentifiers + string(alice.id)
@@ -72,9 +72,9 @@ func TestDIDResolutionMetadataIncludesErrorDuringOutage(t *testing.T) {
 	})
 }
 
-func TestDIDResolutionMetadataIncludesErrorWhenRejected(t *testing.T) {
+func TestRejectedResolutionIncludesErrorInMetadata(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.RequestsPerSecond = 1
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}

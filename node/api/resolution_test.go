@@ -47,7 +47,7 @@ func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 // keys grant-1 and auth-1, and strand-1 at the path s/a. It gives the provider the key sign-1.
 func TestResolveReturnsDIDDocumentWithKeysAndServices(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://vault.example/")
 		path := wire.PathIdentifiers + string(holder.id)
@@ -93,7 +93,7 @@ func TestResolveReturnsDIDDocumentWithKeysAndServices(t *testing.T) {
 // The Accept header chooses the representation, and the query parameter "accept" overrides it.
 func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _, _ := f.passportWithProvider("https://vault.example/")
 		path := wire.PathIdentifiers + string(holder.id)
@@ -150,10 +150,10 @@ func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 	})
 }
 
-// TestResolutionErrors provokes each error in the specification's table, in the order in which the specification checks them.
-func TestResolutionErrors(t *testing.T) {
+// TestResolutionErrorsMatchSpecification provokes each error in the specification's table, in the order in which the specification checks them.
+func TestResolutionErrorsMatchSpecification(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		id := string(holder.id)
@@ -239,7 +239,7 @@ func TestResolutionErrors(t *testing.T) {
 // A deactivated DID gets 410 in every form. Only its versions from before the deactivation still resolve.
 func TestDeactivatedDIDReturns410(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		first := holder.head
@@ -271,7 +271,7 @@ func TestDeactivatedDIDReturns410(t *testing.T) {
 // No version of an erased record resolves, either by versionId or by versionTime.
 func TestErasedDIDReturns410ForEveryVersion(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
 		first := holder.head
@@ -295,9 +295,9 @@ func TestErasedDIDReturns410ForEveryVersion(t *testing.T) {
 }
 
 // versionId and versionTime select a version of the document, and its metadata links to the next one.
-func TestResolveByVersionIDAndVersionTime(t *testing.T) {
+func TestVersionCanBeSelectedByIDOrTime(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		first := holder.head
@@ -353,7 +353,7 @@ func TestResolveByVersionIDAndVersionTime(t *testing.T) {
 // An earlier version of a document lists a strand's endpoint only while the provider currently accepts the strand.
 func TestOldDIDDocumentOmitsWithdrawnServices(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://vault.example/")
 		holder, disclosures := f.passport(provider)
@@ -369,9 +369,9 @@ func TestOldDIDDocumentOmitsWithdrawnServices(t *testing.T) {
 }
 
 // Resolution options are accepted in the query, in an encoded DID URL, and in the body of a POST.
-func TestDIDResolutionOptions(t *testing.T) {
+func TestResolutionOptionsAreAcceptedInURLOrBody(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + string(holder.id)
@@ -426,9 +426,9 @@ func TestDIDResolutionOptions(t *testing.T) {
 }
 
 // A DID URL with ?service redirects to that service, and one with a fragment returns that part of the document.
-func TestDereferenceServiceAndFragment(t *testing.T) {
+func TestDIDURLCanSelectServiceOrFragment(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://vault.example/base/", "https://second.example/")
 		path := wire.PathIdentifiers + string(holder.id)
@@ -492,9 +492,9 @@ func TestDereferenceServiceAndFragment(t *testing.T) {
 }
 
 // A DID URL with a fragment never yields a resolution result. The server uses the Accept header's next preference instead.
-func TestContentNegotiationForDIDURLWithFragment(t *testing.T) {
+func TestURLWithFragmentNeverReturnsResolutionResult(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + url.PathEscape(string(holder.id)+"#grant-1")

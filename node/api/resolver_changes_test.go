@@ -31,7 +31,7 @@ func (b *twoCountries) changes(t *testing.T, query string) (changes wire.Changes
 
 func TestChangeFeedReportsUpdateOfWatchedRecord(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
 		alice, _ := b.home.passport()
 		first := b.changes(t, "")
@@ -61,7 +61,7 @@ func TestChangeFeedReportsUpdateOfWatchedRecord(t *testing.T) {
 
 func TestChangeFeedErrorsIncludeAdvice(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
 		cursor := b.changes(t, "").Cursor
 		alice, _ := b.home.passport()
@@ -84,7 +84,7 @@ func TestChangeFeedErrorsIncludeAdvice(t *testing.T) {
 
 func TestLongPollsAreLimitedAndEndAtShutdown(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
 		query := "?after=" + b.changes(t, "").Cursor
 		began := time.Now()

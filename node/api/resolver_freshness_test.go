@@ -48,9 +48,9 @@ func expectText(t *testing.T, a answer, text string, want bool) {
 }
 
 // Each write happens right after a checkpoint, so the lookup must wait one second for the next checkpoint.
-func TestResolverLinearizableLookupSeesAcknowledgedWrites(t *testing.T) {
+func TestLinearizableLookupThroughResolverIsCurrent(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		alice, strands := b.home.passport(vault)
@@ -101,7 +101,7 @@ func TestResolverLinearizableLookupSeesAcknowledgedWrites(t *testing.T) {
 
 func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const backoff = true
 		b := startTwoCountries(t, noMissLimit, backoff)
 		var changed []*party
@@ -141,9 +141,9 @@ func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 	})
 }
 
-func TestBundleIsNotDelayedByUnrelatedUnpublishedEntries(t *testing.T) {
+func TestBundleDoesNotWaitForUnrelatedWrites(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		f := b.home
 		alice, vault, public := f.passportWithProvider("https://a.example/")
@@ -173,7 +173,7 @@ func TestBundleIsNotDelayedByUnrelatedUnpublishedEntries(t *testing.T) {
 			}, true, true},
 		} {
 			b.paused.Store(false)
-			testkit.Eventually(t, "all is published", func() bool { return f.writes.awaitPublished(t.Context(), f.store.NextPosition()) })
+			testkit.Eventually(t, "all is published", func() bool { return f.writes.awaitPublished(t.Context(), f.store.NextLogPosition()) })
 			b.paused.Store(true)
 			c.write()
 
@@ -187,9 +187,9 @@ func TestBundleIsNotDelayedByUnrelatedUnpublishedEntries(t *testing.T) {
 	})
 }
 
-func TestResolverStalenessLimits(t *testing.T) {
+func TestResolverServesStaleDataOnlyForLimitedTime(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		emigrant, strands := b.home.passport(vault)
@@ -233,7 +233,7 @@ func TestResolverStalenessLimits(t *testing.T) {
 
 func TestHistoricalLookupOmitsAccreditation(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.organisation("Vault", "https://a.example/")
 		vault.accredit(registry.OrgSuspended)

@@ -124,7 +124,7 @@ func startTwoCountries(t *testing.T, misses int, backoff bool, follow ...registr
 func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID) answer {
 	t.Helper()
 	for _, f := range []*fixture{b.home, b.abroad} {
-		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
+		f.writes.awaitPublished(t.Context(), f.store.NextLogPosition())
 	}
 
 	method, body := http.MethodGet, []byte(nil)
@@ -156,7 +156,7 @@ var serverSpecificFields = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"pos
 // serverSpecificFields and the body of a 404 may differ.
 func TestResolverResponsesMatchNode(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/", "https://b.example/")
 		bob, _, _ := b.home.passportWithProvider("https://c.example/")
@@ -191,7 +191,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 // The resolver stops serving a cached response once it learns that the record has changed or that its country has failed.
 func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
@@ -266,7 +266,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 // must report the failure. The DID document still resolves, and is marked as incomplete.
 func TestDereferencingFailsIfProviderRegistryIsUnavailable(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
@@ -295,7 +295,7 @@ func TestDereferencingFailsIfProviderRegistryIsUnavailable(t *testing.T) {
 // provider's endpoint changes.
 func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
@@ -330,7 +330,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 // bundle that verifies. A hint must be a country code in lower case.
 func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
@@ -359,7 +359,7 @@ func TestResolverServesBundleWithCountryHint(t *testing.T) {
 // If an identifier's home country is suspended, the resolver searches the others, beginning with the hinted one.
 func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		b.homeSuspended.Store(true)
 		b.failure.Store(resolver.Suspended)
@@ -379,7 +379,7 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 // the two pages.
 func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		var batch []byte
@@ -421,9 +421,9 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 }
 
 // In a batch, each identifier gets its own status. Only the lookups that exceed the limit on cache misses are refused.
-func TestCacheMissRateLimitInBatchLookup(t *testing.T) {
+func TestBatchRefusesOnlyLookupsThatExceedRateLimit(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
@@ -457,7 +457,7 @@ func TestCacheMissRateLimitInBatchLookup(t *testing.T) {
 // timeout, so the resolver must send each line as soon as it is ready.
 func TestResolverStreamsResultsOfSlowBatch(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
@@ -486,7 +486,7 @@ func TestResolverStreamsResultsOfSlowBatch(t *testing.T) {
 // An attacker can make a company look up one passport repeatedly. That must not block the company's other lookups.
 func TestCacheMissesAreRateLimitedPerIdentifier(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 
@@ -517,9 +517,9 @@ func TestCacheMissesAreRateLimitedPerIdentifier(t *testing.T) {
 }
 
 // A passport moves from the home country to xb, through the HTTP routes of both.
-func TestMoveOverHTTP(t *testing.T) {
+func TestPassportCanMoveAbroadUsingHTTP(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		record := wire.RecordPath(alice.id)
@@ -575,7 +575,7 @@ func TestMoveOverHTTP(t *testing.T) {
 // old grants.
 func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		_, vault, _ := b.home.passportWithProvider("https://a.example/")
 		vault.deactivate()
@@ -593,7 +593,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 // newer proof, and never just because finalAt has passed on its own clock.
 func TestDeactivationIsNotFinalWithoutNewerProof(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		alice.rotation = alice.rotation[1:] // sign with the weaker key, so that the deactivation can be undone

@@ -55,7 +55,7 @@ func (d manualCluster) seal(t *testing.T, times int) {
 // The event stream always includes policies. It includes seals only on request.
 func TestEventStreamOmitsSealsByDefault(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 
 		// The positions are: 0 policy, 1 create, 2 seal, 3 create, 4 seal.
@@ -120,13 +120,13 @@ func TestEventStreamOmitsSealsByDefault(t *testing.T) {
 // sending heartbeats while only seals are written.
 func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 		d.seal(t, 2*maxPageEntries)
 		w := f.followEvents(wire.PathEvents)
 		w.event() // the policy
 		w.next(func(line string) bool { return line == "" })
-		last := wire.CursorAt(f.store.Timelines().Current().Number, f.store.NextPosition()-1)
+		last := wire.CursorAt(f.store.Timelines().Current().Number, f.store.NextLogPosition()-1)
 		d.create(t)
 		w.event()
 
@@ -148,7 +148,7 @@ func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 		})
 
 		d.create(t)
-		if e := w.event(); e.Type != "create" || e.Position != f.store.NextPosition()-1 {
+		if e := w.event(); e.Type != "create" || e.Position != f.store.NextLogPosition()-1 {
 			t.Errorf("after the seals: got %+v, want the newest create", e)
 		}
 	})
@@ -156,9 +156,9 @@ func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 
 // A response must be compressed even if it begins with pages of skipped seals. Such empty pages must not flush the headers,
 // because the server cannot yet know whether the body is worth compressing.
-func TestEventStreamCompressionWithLeadingEmptyPages(t *testing.T) {
+func TestStreamIsCompressedEvenIfFirstPagesAreEmpty(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 		d.seal(t, 2*maxPageEntries)
 		for range 20 {

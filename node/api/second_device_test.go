@@ -33,7 +33,7 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 // country (the source) and the new one (the destination), and must warn if strands may be lost. The steps build on each other.
 func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 
 		// Two passports, each with a private strand, have begun their transfer to xb.

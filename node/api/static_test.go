@@ -14,7 +14,7 @@ import (
 // no other terms.
 func TestTermsPageMatchesJSONLDContext(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		page := f.get(wire.PathTerms).want(t, http.StatusOK)
 		file := f.get(wire.PathContext).want(t, http.StatusOK)

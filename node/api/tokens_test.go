@@ -39,7 +39,7 @@ func takeAllTokens(tokens chan struct{}) (free func()) {
 // lookups succeed meanwhile.
 func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		events := wire.EventsPath(wire.Cursor{}, 0, false)
@@ -153,7 +153,7 @@ func TestBatchLookupConcurrencyIsBounded(t *testing.T) {
 // An event stream that waits for a token sends heartbeats, and ends when the server closes.
 func TestQueuedEventStreamSendsHeartbeats(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
 		takeAllTokens(f.Server.events.renderTokens)
 		w := f.followEvents(wire.PathEvents)
@@ -166,7 +166,7 @@ func TestQueuedEventStreamSendsHeartbeats(t *testing.T) {
 // One address can queue at most wire.MaxPagesPerAddress page requests. Another address can still queue its own.
 func TestQueuedPageRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 		free := takeAllTokens(f.PageTokens)
 		const (
@@ -199,7 +199,7 @@ func TestQueuedPageRequestsAreLimitedPerAddress(t *testing.T) {
 // TestBulkReadsAreThrottled checks that organisation pages, events and batch lookups each consult the throttle.
 func TestBulkReadsAreThrottled(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 
 		// The throttle calls InFlight whenever it is consulted, so the test counts these calls.

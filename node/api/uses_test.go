@@ -14,7 +14,7 @@ import (
 // name is the accredited one.
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 0)
 		shop := b.home.organisation("Shop", "http://localhost:8080/")
 		old := registry.Purpose{Purpose: []string{"https://w3id.org/dpv#Marketing"}, Class: []string{dpvClass},
@@ -68,7 +68,7 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 // An endpoint on localhost may use plain HTTP. The fixture's strand is strand-1, at the path s/a.
 func TestLocalhostEndpointIsDereferenced(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, _, _ := f.passportWithProvider("http://localhost:8080/")
 		a := f.get(wire.PathIdentifiers+string(alice.id)+"?service=strand-1&relativeRef=2026.json", "Accept", "text/uri-list")

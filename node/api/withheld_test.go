@@ -11,7 +11,7 @@ import (
 
 func TestSearchWithholdsOnlySuspendedOrRevokedOrganisations(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})
 		named := f.organisation("Firm A", "https://a.example/")
 		other := f.organisation("Firm B", "https://b.example/")

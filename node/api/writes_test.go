@@ -25,7 +25,7 @@ import (
 // A new operation gets 201. Resubmitting it gets 200 with the same result, and adds no second entry to the history.
 func TestSubmitOperationIsIdempotent(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		op := p.sign(nil) // an update that changes nothing
@@ -55,7 +55,7 @@ func TestSubmitOperationIsIdempotent(t *testing.T) {
 // report the one that FORMAT.md lists first.
 func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.PerHour, p.PerDay = 3, 3 }})
 		p, _ := f.passport()
 		stranger := testkit.Key()
@@ -130,7 +130,7 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 // must be signed by the provider.
 func TestSubmittedStatementsAreValidated(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		org := f.organisation("A & Söhne", "https://v.example/")
 		head := org.head
@@ -266,9 +266,9 @@ func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Re
 
 // Each consistency level must call the matching Cluster method (CheckBoundedRead, ReadIndex or WaitIndex), and pass that method's
 // error to the client.
-func TestConsistencyLevels(t *testing.T) {
+func TestEachConsistencyLevelIsEnforced(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		noLeader := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
@@ -350,7 +350,7 @@ func TestConsistencyLevels(t *testing.T) {
 // ID.
 func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -390,7 +390,7 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 // the process.
 func TestPanicInBatchFailsOnlyItsLine(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -446,7 +446,7 @@ func (f *fixture) breakState() {
 // the cause.
 func TestResolutionFailureIsLogged(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -478,7 +478,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 // An unknown path gets 404, and a wrong method gets 405 with Allow, both as problem documents.
 func TestUnknownPathGets404AndWrongMethod405(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		for _, c := range []struct {
 			method, path, allow string

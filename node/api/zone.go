@@ -19,7 +19,7 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 		return err
 	}
 
-	from := s.Limits.Source(r)
+	from := s.Limits.Identify(r)
 	// Each response holds an open file, so it counts towards the client's limit on concurrent expensive responses (pages).
 	if err := s.Limits.Pages.Acquire(from, 1); err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 		return err
 	}
 
-	w := lookup.NewStream(c, s.config.WriteTimeout)
+	w := lookup.NewResponseStream(c, s.config.WriteTimeout)
 	lookup.SetCommonHeaders(w.Header())
 	w.Header()["Content-Type"] = lookup.ValueJSON
 	w.Header()["Cache-Control"] = lookup.ValueNoStore

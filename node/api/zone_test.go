@@ -16,7 +16,7 @@ import (
 // A node serves the root zone's files, and nothing else from their directory.
 func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		dir := federation.Dir(t.TempDir())
 		content := []byte(`{"a":"` + strings.Repeat("b", 200_000) + `"}`)
 		if err := dir.Write(federation.File{Name: "1.root.json", Text: content}, federation.File{Name: "key.pem", Text: content}); err != nil {
@@ -38,7 +38,7 @@ func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 // begins with its policy, so this is the second event.
 func TestRootZoneVersionAppearsInEvents(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 		role := registry.RoleVersion{Version: 3, SHA256: strings.Repeat("a", 64)}
 		p, err := f.store.ZoneProposal(registry.ZoneVersion{Root: role, Targets: role})

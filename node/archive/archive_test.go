@@ -94,7 +94,7 @@ func archiveOf(t testing.TB, files map[string]string) []byte {
 
 // Receive restores the files and the header that were archived, however the stream is split into reads. archiveOf uses
 // testHeader, whose index is 7.
-func TestRoundTrip(t *testing.T) {
+func TestArchivedFilesAreReceivedUnchanged(t *testing.T) {
 	t.Parallel()
 	long := make([]byte, 3*chunk+17)
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(long)
@@ -115,7 +115,7 @@ func TestRoundTrip(t *testing.T) {
 			} {
 				fs := vfs.NewMem()
 				var done, total int64
-				h, err := Receive(fs, r, "to", Limits{}, func(d, n int64) { done, total = d, n })
+				h, err := Receive(fs, r, "to", ReceiveLimits{}, func(d, n int64) { done, total = d, n })
 				must(t, err)
 				if got := readFiles(t, fs, "to"); !reflect.DeepEqual(got, files) {
 					t.Errorf("%s: the files differ", name)
@@ -175,7 +175,7 @@ func TestReceivedPebbleCheckpointCanBeOpened(t *testing.T) {
 	src, err := NewSourceDir(vfs.Default, filepath.Join(dir, "checkpoint"), testHeader())
 	must(t, err)
 	r := src.Reader()
-	_, err = Receive(vfs.Default, r, filepath.Join(dir, "to"), Limits{}, nil)
+	_, err = Receive(vfs.Default, r, filepath.Join(dir, "to"), ReceiveLimits{}, nil)
 	must(t, errors.Join(err, r.Close()))
 
 	db, err = pebble.Open(filepath.Join(dir, "to"), &pebble.Options{Logger: quietLogger{}, ErrorIfNotExists: true})

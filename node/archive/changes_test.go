@@ -31,7 +31,7 @@ func encodeChanges(t testing.TB, entries ...state.Entry) []byte {
 }
 
 // A change file holds Raft entries. Its byte layout is fixed, and it reads back unchanged.
-func TestChangeFileRoundTrip(t *testing.T) {
+func TestChangeFileIsReadBackUnchanged(t *testing.T) {
 	file := encodeChanges(t, sampleEntries...)
 
 	// The file begins with the format's name, the header's length and the header. The first entry follows: index 5, term

@@ -4,7 +4,7 @@
 //
 //	src, err := archive.NewSourceDir(fs, snapshot, header)   // src.Size() is exact before a byte is read
 //	src.WriteTo(w)                                  // or src.Reader()
-//	header, err := archive.Receive(fs, r, dir, archive.Limits{}, nil)
+//	header, err := archive.Receive(fs, r, dir, archive.ReceiveLimits{}, nil)
 //
 // The checksums detect accidental corruption, not forgery: they have no key. A stream from another node comes over mutual
 // TLS. An operator who restores a backup must know where it comes from.

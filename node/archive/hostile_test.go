@@ -23,7 +23,7 @@ import (
 func mustRefuse(t testing.TB, b []byte, offset int64, want string) {
 	t.Helper()
 	fs := vfs.NewMem()
-	_, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
+	_, err := Receive(fs, bytes.NewReader(b), "to", ReceiveLimits{}, nil)
 	var damaged *DamagedError
 	if !errors.As(err, &damaged) || !strings.Contains(err.Error(), want) || offset >= 0 && damaged.Offset != offset {
 		t.Fatalf("got %v, want damage at %d and %q", err, offset, want)
@@ -99,11 +99,11 @@ func TestReceiveRejectsUnsafeOrNonCanonicalHeaders(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	valid := headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`)
-	_, err := Receive(fs, bytes.NewReader(rawArchive(valid, "x", "")), "to", Limits{}, nil)
+	_, err := Receive(fs, bytes.NewReader(rawArchive(valid, "x", "")), "to", ReceiveLimits{}, nil)
 	must(t, err) // the baseline is accepted, so the cases below fail only for their headers
 
 	withAsOf := strings.Replace(valid, `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1)
-	h, err := Receive(fs, bytes.NewReader(rawArchive(withAsOf, "x", "")), "stale", Limits{}, nil)
+	h, err := Receive(fs, bytes.NewReader(rawArchive(withAsOf, "x", "")), "stale", ReceiveLimits{}, nil)
 	must(t, err)
 	if h.AsOf == nil || h.AsOf.Year() != 2026 {
 		t.Errorf("asOf is %v, want the 1st of January 2026", h.AsOf)
@@ -154,7 +154,7 @@ func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	mustRefuse(t, b, int64(len(magic)), "4294967295 bytes")
 	mustRefuse(t, rawArchive(headerJSON(fmt.Sprintf(`{"name":"a","size":%d}`, int64(math.MaxInt64/2))), "x"), -1, "it ends after")
 	b = binary.BigEndian.AppendUint32([]byte(magic), MaxHeaderBytes)
-	r := NewReceiver(vfs.NewMem(), "to", Limits{}, nil)
+	r := NewReceiver(vfs.NewMem(), "to", ReceiveLimits{}, nil)
 	_, err := r.Write(b)
 	must(t, err)
 	if cap(r.field) > 1024 {
@@ -162,20 +162,20 @@ func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	}
 }
 
-// Receive needs free space for the files plus Limits.Reserve.
+// Receive needs free space for the files plus ReceiveLimits.Reserve.
 func TestReceiveChecksFreeSpace(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles()) // 14 bytes of files
 	for name, c := range map[string]struct {
-		limit Limits
+		limit ReceiveLimits
 		free  uint64
 		ok    bool
 	}{
-		"space":                 {Limits{}, 14, true},
-		"no space":              {Limits{}, 13, false},
-		"reserve":               {Limits{Reserve: 1}, 15, true},
-		"no reserve":            {Limits{Reserve: 1}, 14, false},
-		"less than the reserve": {Limits{Reserve: 20}, 14, false},
+		"space":                 {ReceiveLimits{}, 14, true},
+		"no space":              {ReceiveLimits{}, 13, false},
+		"reserve":               {ReceiveLimits{Reserve: 1}, 15, true},
+		"no reserve":            {ReceiveLimits{Reserve: 1}, 14, false},
+		"less than the reserve": {ReceiveLimits{Reserve: 20}, 14, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -198,18 +198,18 @@ func TestReceiveRejectsExistingDestination(t *testing.T) {
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "to", map[string]string{"mine": "x"})
-	if _, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil); !errors.Is(err, os.ErrExist) {
+	if _, err := Receive(fs, bytes.NewReader(b), "to", ReceiveLimits{}, nil); !errors.Is(err, os.ErrExist) {
 		t.Errorf("existing destination: got %v, want ErrExist", err)
 	}
 	if got := readFiles(t, fs, "to"); len(got) != 1 {
 		t.Errorf("the existing destination now has %v, want its one file", got)
 	}
-	if _, err := Receive(fs, bytes.NewReader(b), "no/where", Limits{}, nil); !errors.Is(err, os.ErrNotExist) {
+	if _, err := Receive(fs, bytes.NewReader(b), "no/where", ReceiveLimits{}, nil); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing parent: got %v, want ErrNotExist", err)
 	}
 
 	writeFiles(t, fs, "new.partial", map[string]string{"stale": "x"})
-	_, err := Receive(fs, bytes.NewReader(b), "new", Limits{}, nil)
+	_, err := Receive(fs, bytes.NewReader(b), "new", ReceiveLimits{}, nil)
 	must(t, err)
 	if got := readFiles(t, fs, "new"); len(got) != 3 {
 		t.Errorf("got the files %v, want the archive's three without the stale one", got)
@@ -223,7 +223,7 @@ func TestAbortedOrFailedReceiverLeavesNoFiles(t *testing.T) {
 	fs := vfs.NewMem()
 
 	// Abort shortly before the end of the archive. A second Abort is harmless.
-	r := NewReceiver(fs, "to", Limits{}, nil)
+	r := NewReceiver(fs, "to", ReceiveLimits{}, nil)
 	_, err := r.Write(b[:len(b)-40])
 	must(t, err)
 
@@ -238,7 +238,7 @@ func TestAbortedOrFailedReceiverLeavesNoFiles(t *testing.T) {
 	}
 
 	// After a wrong checksum, every call returns the first error.
-	r = NewReceiver(fs, "to", Limits{}, nil)
+	r = NewReceiver(fs, "to", ReceiveLimits{}, nil)
 	b[len(b)-1] ^= 1
 	_, first := r.Write(b)
 	_, again := r.Write(b)
@@ -255,7 +255,7 @@ func TestReceiveLeavesNoFilesAfterReadError(t *testing.T) {
 	b := archiveOf(t, sampleFiles())
 	broken := errors.New("connection reset")
 	fs := vfs.NewMem()
-	_, err := Receive(fs, io.MultiReader(bytes.NewReader(b[:len(b)-40]), failingReader{broken}), "to", Limits{}, nil)
+	_, err := Receive(fs, io.MultiReader(bytes.NewReader(b[:len(b)-40]), failingReader{broken}), "to", ReceiveLimits{}, nil)
 	if !errors.Is(err, broken) {
 		t.Errorf("got %v, want %v", err, broken)
 	}
@@ -285,7 +285,7 @@ func TestReceiveLeavesNoFilesAfterDiskError(t *testing.T) {
 			return nil
 		}))
 
-		h, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
+		h, err := Receive(fs, bytes.NewReader(b), "to", ReceiveLimits{}, nil)
 		if n <= fail { // no fault was injected: every write has been tried
 			must(t, err)
 			if fail < 10 {
@@ -324,7 +324,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			} else {
 				whole++
 			}
-			_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil) // retry after the crash
+			_, err := Receive(fs, bytes.NewReader(b), "data/to", ReceiveLimits{}, nil) // retry after the crash
 			if err != nil && !errors.Is(err, os.ErrExist) {
 				t.Errorf("seed %d: Receive after a crash: got %v, want nil or ErrExist", seed, err)
 			}
@@ -338,7 +338,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			return nil
 		}))
 
-		_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil)
+		_, err := Receive(fs, bytes.NewReader(b), "data/to", ReceiveLimits{}, nil)
 		must(t, err)
 		before := absent
 		checkCrashNow()
@@ -364,7 +364,7 @@ func FuzzReceive(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, b := range [][]byte{b, withValidChecksums(b)} {
 			fs := vfs.NewMem()
-			h, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
+			h, err := Receive(fs, bytes.NewReader(b), "to", ReceiveLimits{}, nil)
 			if err != nil {
 				if names, err := fs.List(""); err != nil || len(names) != 0 {
 					t.Fatalf("a refused archive leaves %v, %v, want nothing", names, err)
@@ -427,7 +427,7 @@ func BenchmarkArchive(b *testing.B) {
 		b.SetBytes(src.Size())
 		for b.Loop() {
 			to := vfs.Default.PathJoin(dir, "to")
-			_, err := Receive(vfs.Default, bytes.NewReader(stream.Bytes()), to, Limits{}, nil)
+			_, err := Receive(vfs.Default, bytes.NewReader(stream.Bytes()), to, ReceiveLimits{}, nil)
 			must(b, err)
 			must(b, os.RemoveAll(to))
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// Limits restrict what a receiver accepts. The zero value accepts every archive that fits on the disk.
-type Limits struct {
+// ReceiveLimits restrict what a receiver accepts. The zero value accepts every archive that fits on the disk.
+type ReceiveLimits struct {
 	Reserve uint64 // bytes that must stay free, if the file system reports free space
 }
 
@@ -30,7 +30,7 @@ type Limits struct {
 //
 // The error is a *DamagedError if the stream is not a valid archive. Otherwise it wraps the error of r or of the disk, or says
 // that the limits were exceeded.
-func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(done, total int64)) (Header, error) {
+func Receive(fs vfs.FS, r io.Reader, dir string, limit ReceiveLimits, progress func(done, total int64)) (Header, error) {
 	rec := NewReceiver(fs, dir, limit, progress)
 	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk)) // the wrapper hides WriteTo, so the buffer is used
 	if err != nil {
@@ -51,7 +51,7 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(don
 type Receiver struct {
 	fs           vfs.FS
 	dir, tempDir string // the destination, and the temporary directory that is renamed to it
-	limit        Limits
+	limit        ReceiveLimits
 	progress     func(done, total int64)
 	reported     int64 // the value of "done" at the last progress report
 
@@ -83,7 +83,7 @@ type Receiver struct {
 
 // NewReceiver returns a Receiver that unpacks to dir. See Receive for the arguments. Nothing is written
 // before Write.
-func NewReceiver(fs vfs.FS, dir string, limit Limits, progress func(done, total int64)) *Receiver {
+func NewReceiver(fs vfs.FS, dir string, limit ReceiveLimits, progress func(done, total int64)) *Receiver {
 	r := &Receiver{
 		fs: fs, dir: dir, tempDir: dir + ".partial", limit: limit, progress: progress,
 		archiveHash: sha256.New(), fileHash: sha256.New(),
@@ -217,7 +217,7 @@ func (r *Receiver) onHeaderSum(sum []byte) error {
 	return r.nextFile()
 }
 
-// checkSpace checks, before anything is written, that the archive fits on the disk and leaves Limits.Reserve bytes free.
+// checkSpace checks, before anything is written, that the archive fits on the disk and leaves ReceiveLimits.Reserve bytes free.
 func (r *Receiver) checkSpace() error {
 	content := r.header.ContentSize()
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {

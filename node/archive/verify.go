@@ -9,7 +9,7 @@ import (
 // Verify reads an archive to its end and makes all the checks that Receive makes, without writing anything.
 // The error is a *DamagedError if the stream is not a valid archive; otherwise it wraps the error of r.
 func Verify(r io.Reader) (Header, error) {
-	return Receive(discardFS{vfs.NewMem()}, r, "/archive", Limits{}, nil)
+	return Receive(discardFS{vfs.NewMem()}, r, "/archive", ReceiveLimits{}, nil)
 }
 
 // ReadHeader reads the beginning of an archive, and verifies only its header. It returns the same errors as Verify.

@@ -11,10 +11,10 @@ import (
 )
 
 // Verify, like Receive, accepts a complete archive, and rejects a truncated or altered one.
-func TestVerify(t *testing.T) {
+func TestVerifyAcceptsOnlyIntactArchive(t *testing.T) {
 	t.Parallel()
 	whole := archiveOf(t, sampleFiles())
-	want, err := Receive(vfs.NewMem(), bytes.NewReader(whole), "to", Limits{}, nil)
+	want, err := Receive(vfs.NewMem(), bytes.NewReader(whole), "to", ReceiveLimits{}, nil)
 	must(t, err)
 
 	got, err := Verify(bytes.NewReader(whole))

@@ -13,7 +13,7 @@ import (
 )
 
 // Opening a damaged log file must return an error that tells the operator what to do, and must not crash the process.
-func TestOpeningDamagedFileSuggestsReset(t *testing.T) {
+func TestErrorSuggestsResetIfFileIsDamaged(t *testing.T) {
 	t.Parallel()
 	const page = 4096
 	path := filepath.Join(t.TempDir(), "raft.db")
@@ -93,7 +93,7 @@ func TestOpeningDamagedFileSuggestsReset(t *testing.T) {
 	}
 }
 
-func TestOSErrorAtOpenDoesNotAdviseReset(t *testing.T) {
+func TestOSErrorIsNotReportedAsDamage(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "raft.db")
 	open := func() error {
 		db, err := Open(path, Options(1<<20))

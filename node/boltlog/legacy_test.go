@@ -42,7 +42,7 @@ func withCurrentRelease(t *testing.T, path string, do func(*File) error) {
 }
 
 // A log of release 2f6334b opens with all its contents, and its checksums still detect damage.
-func TestLogWithLegacyChecksumsOpens(t *testing.T) {
+func TestLogWithLegacyChecksumsIsReadable(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
 
@@ -174,7 +174,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 
 // Open accepts nil and read-only options. The old log is opened read-only
 // both before and after a writable open has migrated it.
-func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
+func TestOpenAcceptsNilOrReadOnlyOptions(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
 	for _, o := range []*bbolt.Options{{ReadOnly: true}, nil, {ReadOnly: true}} {

@@ -77,7 +77,7 @@ func (m *machine) do(event string) {
 }
 
 // Each case starts with a clock that is known to be correct, and that shows the time of the last entry.
-func TestWatchDetectsSuspectClock(t *testing.T) {
+func TestMonitorDetectsUnreliableClock(t *testing.T) {
 	const behind = "before the registry's last entry"
 	const gap = "30 days after"
 
@@ -129,7 +129,7 @@ func TestWatchDetectsSuspectClock(t *testing.T) {
 	}
 }
 
-func TestOSErrorDoesNotAdviseDeletingClockFile(t *testing.T) {
+func TestOSErrorIsNotReportedAsDamage(t *testing.T) {
 	dir := t.TempDir()
 	testkit.ExpectOpenFileLimitError(t, func() error {
 		_, err := NewMonitor(dir, "n1", new(machine), nil)

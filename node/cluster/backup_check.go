@@ -139,11 +139,11 @@ func (b *backupCheck) allowBackup() error {
 func (c *Cluster) startBackupCheck(logEnd uint64, takesPart bool) {
 	b := &c.backupCheck
 	b.logEnd = logEnd
-	b.wasSole = logEnd > publish.BootstrapIndex && startup.IsSoleVoter(c.raft.Members(), c.cfg.Name)
+	b.wasSole = logEnd > publish.FirstConfigurationIndex && startup.IsSoleVoter(c.raft.Members(), c.cfg.Name)
 	b.later = readLaterBackups(c.cfg.Dir)
 
 	switch {
-	case c.cfg.Runs == nil || c.cfg.Replica || logEnd == publish.BootstrapIndex:
+	case c.cfg.Runs == nil || c.cfg.Replica || logEnd == publish.FirstConfigurationIndex:
 	case takesPart && !b.wasSole:
 		// A leader has admitted the node as a nonvoter, so nothing depends on the entries that it acknowledged earlier.
 		_ = c.overruleBackups() // on failure, the next start just requests admission again

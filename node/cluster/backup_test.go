@@ -109,7 +109,7 @@ func (f *fleet) backupHeader(n *node, stale bool) archive.Header {
 		w.CloseWithError(err)
 	}()
 
-	h, err := archive.Receive(vfs.NewMem(), r, "copy", archive.Limits{}, nil)
+	h, err := archive.Receive(vfs.NewMem(), r, "copy", archive.ReceiveLimits{}, nil)
 	if err != nil {
 		f.t.Fatal(err)
 	}

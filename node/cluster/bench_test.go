@@ -91,7 +91,7 @@ func BenchmarkApply(b *testing.B) {
 	if err := n.Close(); err != nil {
 		b.Fatal(err)
 	}
-	index, _ := n.st.Applied() // read after Close, because a running node may apply its own entries
+	index, _ := n.st.AppliedIndexAndTerm() // read after Close, because a running node may apply its own entries
 
 	var entries []state.Entry
 	for i := 0; i < len(ops); i += 64 {

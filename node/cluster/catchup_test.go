@@ -90,7 +90,7 @@ func TestJoinWaitsUntilNewNodeIsReady(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 				defer cancel()
 				joined := make(chan error, 1)
-				go func() { joined <- leader.Join(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, replica) }()
+				go func() { joined <- leader.AddMember(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, replica) }()
 				f.writeFor(25*time.Second, func() {})
 				if len(joined) > 0 {
 					t.Fatalf("Join has returned %v, with the node's readiness %v", <-joined, s.node().Ready())

@@ -75,7 +75,7 @@ func (c *Cluster) changesHeader() (h archive.ChangeFileHeader, _ error) {
 	}
 
 	for {
-		index, term := st.Applied()
+		index, term := st.AppliedIndexAndTerm()
 		timeline := st.Timelines().Current()
 		hashed, hash := st.StateHash()
 		if hashed != index { // an entry was applied between the calls

@@ -25,7 +25,7 @@ func restoredState(t *testing.T, n *node) *state.Store {
 	defer backup.Close()
 
 	fs := vfs.NewMem()
-	if _, err := archive.Receive(fs, backup.Reader, "copy", archive.Limits{}, nil); err != nil {
+	if _, err := archive.Receive(fs, backup.Reader, "copy", archive.ReceiveLimits{}, nil); err != nil {
 		t.Fatal(err)
 	}
 
@@ -41,7 +41,7 @@ func restoredState(t *testing.T, n *node) *state.Store {
 func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangeFileHeader {
 	t.Helper()
 	var file bytes.Buffer
-	after, term := st.Applied()
+	after, term := st.AppliedIndexAndTerm()
 	if err := n.WriteChangeFile(timeoutContext(t), &file, after, term); err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangeFileHeader
 
 // A backup plus successive change files reproduces the registry's state, even if the files come from different
 // nodes, and the leader and the members change in between.
-func TestChangeFilesFromDifferentNodesReproduceState(t *testing.T) {
+func TestRestoreCanUseChangeFilesFromDifferentNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
@@ -95,7 +95,7 @@ func TestChangeFilesFromDifferentNodesReproduceState(t *testing.T) {
 }
 
 // WriteChangeFile writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
-func TestWriteChangesRejectsUnknownStartPosition(t *testing.T) {
+func TestChangeFileCannotStartAtUnknownPosition(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()
@@ -105,7 +105,7 @@ func TestWriteChangesRejectsUnknownStartPosition(t *testing.T) {
 		f.createPassports("n1", 1)
 		f.createPassports("n1", 1)
 		f.cutLogs()
-		index, term := n.data.State.Applied()
+		index, term := n.data.State.AppliedIndexAndTerm()
 
 		for _, c := range []struct {
 			name        string

@@ -38,7 +38,7 @@ func (f *fleet) checkUntilAllAnswer(full bool) (report wire.CheckReport) {
 	return report
 }
 
-func TestCompareStatesFindsDivergedNode(t *testing.T) {
+func TestComparisonOfStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
@@ -74,7 +74,7 @@ func (s *server) applyForeignEntry(leader *node) {
 		t.Fatal(err)
 	}
 
-	index, term := st.Applied()
+	index, term := st.AppliedIndexAndTerm()
 	batch := state.Batch{Time: leader.clocks.Now(), Seed: [32]byte{1}, Commands: []state.Command{state.TickProposal().Command()}}
 	_, op := newPassport()
 	batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
@@ -91,7 +91,7 @@ func (s *server) applyForeignEntry(leader *node) {
 }
 
 // Right after a leadership transfer, there may be no leader. CompareStates must then wait for the next one, instead of failing.
-func TestCompareStatesWaitsForNextLeader(t *testing.T) {
+func TestComparisonOfStatesWaitsForNextLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Minute

@@ -327,7 +327,7 @@ func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 
 // A virtual machine was paused, which stopped all its clocks. The step that later corrects its wall clock must not raise a
 // warning.
-func TestClockCorrectionAfterVMPauseIsAccepted(t *testing.T) {
+func TestClockMayBeCorrectedAfterVMIsPaused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
@@ -388,7 +388,7 @@ func TestNodeWarnsIfClockIsBehindRegistryTime(t *testing.T) {
 
 // Writes continue when the machines are paused one after the other, and their clocks are corrected as they resume. If
 // each node kept distrusting its stepped clock, none would be left to write.
-func TestWritesContinueAfterRollingVMPauses(t *testing.T) {
+func TestWritesContinueAfterEachVMIsPaused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}
 		f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })

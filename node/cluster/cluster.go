@@ -43,13 +43,13 @@ type Cluster struct {
 	follower   *follower
 
 	// These parts run in the background.
-	reports       *report.Table
+	reports       *report.LatestReports
 	replication   *transport.ReplicationTracker
 	recentMembers *transport.RecentMembers
 	clocks        *health.Clocks
 	health        *health.Monitor
 	transferWatch *handover.TransferWatchdog
-	handover      *handover.Coordinator
+	handover      *handover.LeadershipTransferrer
 	stepDown      *handover.StepDownController
 	candidacy     *handover.CandidacyGuard
 	earlyElection *handover.EarlyElection
@@ -58,7 +58,7 @@ type Cluster struct {
 	eligibility   *membership.VoterEligibility
 	changer       *membership.Changer
 	quarantine    *maintenance.Quarantine
-	compactor     *maintenance.Compactor
+	compactor     *maintenance.RaftLogCompactor
 	retention     *maintenance.RaftLogRetention
 	scrubber      *maintenance.Scrubber
 	watchdog      *maintenance.Watchdog
@@ -80,7 +80,7 @@ type Cluster struct {
 // Done returns a channel that is closed when the node must stop. For example, the state could not apply an entry, the Raft log
 // could not be written, or a snapshot from another node was installed (fsm.ErrStateReplaced). Err then says why. The caller must
 // close the Cluster at once, because it must not serve further requests.
-func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
+func (c *Cluster) Done() <-chan struct{} { return c.life.Failed() }
 
 // Err returns the reason why Done was closed, or nil while Done is open.
 func (c *Cluster) Err() error { return c.life.Err() }
@@ -141,12 +141,12 @@ func (c *Cluster) CheckBoundedRead() error { return c.withNetworkCause(c.freshne
 // second result is false until the node has been leader or has heard from one. The call takes about a hundred nanoseconds.
 func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshness.staleness() }
 
-// Join adds a node to the cluster, or changes a member's address. It may be called on any node.
+// AddMember adds a node to the cluster, or changes a member's address. It may be called on any node.
 //
 // A new voter first catches up as a nonvoter, because a lagging voter would count towards the quorum. Join returns when the node
 // votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted
 // later. A replica never votes, so Join returns as soon as it serves reads.
-func (c *Cluster) Join(ctx context.Context, p peerrpc.Peer, asReplica bool) error {
+func (c *Cluster) AddMember(ctx context.Context, p peerrpc.Peer, asReplica bool) error {
 	return c.changer.Join(ctx, p, asReplica)
 }
 

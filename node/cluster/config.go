@@ -292,7 +292,7 @@ func (c Config) Validate() error {
 	switch {
 	case c.Dir == "":
 		return fmt.Errorf("cluster: Dir is empty: expected the directory of the Raft log")
-	case !peerrpc.IsValidName(c.Name):
+	case !peerrpc.IsValidNodeName(c.Name):
 		return fmt.Errorf("cluster: Name %q: expected 1 to 63 of a-z, 0-9, . and -", c.Name)
 	case c.LeaseTimeout > c.ElectionTimeout:
 		return fmt.Errorf("cluster: LeaseTimeout %s is longer than ElectionTimeout %s", c.LeaseTimeout, c.ElectionTimeout)

@@ -87,7 +87,7 @@ func (s *subject) noteAccepted(name registry.OpID) {
 }
 
 // note records the outcome of a read or a write.
-func (s *subject) note(e history.Event) {
+func (s *subject) note(e history.RequestEvent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.trace.Events = append(s.trace.Events, e)
@@ -169,7 +169,7 @@ func (sim *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writ
 
 	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
 	defer cancel()
-	e := history.Event{Client: id, Node: srv.name}
+	e := history.RequestEvent{Client: id, Node: srv.name}
 	target.use(func() {
 		if rng.IntN(100) < writePercent {
 			sim.submit(ctx, target, s, s.next(rng), e)
@@ -180,7 +180,7 @@ func (sim *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writ
 }
 
 // submit sends op through target, and records the outcome.
-func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.Event) {
+func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.RequestEvent) {
 	e.Action = history.Submit
 	e.Op = op.Name
 	e.Prev = op.Prev
@@ -214,7 +214,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 }
 
 // read does a linearizable or a bounded read on target, and records the outcome.
-func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.Event) {
+func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.RequestEvent) {
 	s.mu.Lock()
 	id, indexes := s.trace.ID, s.indexes
 	s.mu.Unlock()

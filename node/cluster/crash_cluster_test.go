@@ -323,7 +323,7 @@ func (sim *simulation) checkHistories() {
 func formatEvents(s *history.PassportHistory) string {
 	var b strings.Builder
 	events := slices.Clone(s.Events)
-	slices.SortFunc(events, func(a, b history.Event) int { return int(a.Call - b.Call) })
+	slices.SortFunc(events, func(a, b history.RequestEvent) int { return int(a.Call - b.Call) })
 	for _, e := range events {
 		fmt.Fprintf(&b, "\n\t%s", e)
 	}
@@ -349,7 +349,7 @@ func (sim *simulation) inspect(all []*subject) {
 			if s.trace.ID == "" {
 				continue
 			}
-			e := history.Event{Client: clientCount, Node: srv.name, Action: history.Read, Level: wire.Linearizable, Call: call}
+			e := history.RequestEvent{Client: clientCount, Node: srv.name, Action: history.Read, Level: wire.Linearizable, Call: call}
 			standing := map[registry.OpID]bool{}
 			entries, _, err := l.st.History(s.trace.ID, nil, 2*subjectEvents)
 			for _, entry := range entries {

@@ -5,7 +5,7 @@ package cluster
 import "testing"
 
 // This is TestCrashCluster with other seeds and more crashes.
-func TestCrashClusterLongRun(t *testing.T) {
+func TestClusterIsLinearizableDespiteManyCrashes(t *testing.T) {
 	t.Parallel()
 	crashCluster(t, 100, 600)
 }

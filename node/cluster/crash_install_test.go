@@ -21,7 +21,7 @@ func TestSnapshotFromFutureTermIsRejected(t *testing.T) {
 		}
 
 		term := n.raft.CurrentTerm()
-		snaps := fsm.New(n.st, stateDir, storageHooks{n.Cluster}).Snapshots()
+		snaps := fsm.New(n.st, stateDir, storageHooks{n.Cluster}).SnapshotStore()
 		for _, tt := range []struct {
 			term    uint64
 			refused bool

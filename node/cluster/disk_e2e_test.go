@@ -113,7 +113,7 @@ func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 }
 
 // The test fills the disk three times. The disk holds either the Raft log alone, or both the Raft log and the state.
-func TestFullDiskRecoversWithoutRestart(t *testing.T) {
+func TestNodeRecoversFromFullDiskWithoutRestart(t *testing.T) {
 	t.Parallel()
 	for _, what := range []string{"log", "log and state"} {
 		runInBubble(t, what, func(t *testing.T) {
@@ -222,7 +222,7 @@ func TestTermIsSavedOnceDiskHasSpace(t *testing.T) {
 }
 
 // A node that starts on a full disk waits for space. It neither panics nor loses anything.
-func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
+func TestStartingNodeWaitsIfDiskIsFull(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk, dir := smallDisk(t, "64m"), t.TempDir()
 		if err := os.Symlink(disk, filepath.Join(dir, "raft")); err != nil {

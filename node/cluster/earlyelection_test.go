@@ -207,7 +207,7 @@ func TestEarlyElectionNeedsMajority(t *testing.T) {
 
 // A firewall resets and refuses the connections of a running leader, for outages of various lengths. Each outage may cause at
 // most one leader change.
-func TestFirewalledLeaderCausesAtMostOneLeaderChange(t *testing.T) {
+func TestLeaderChangesAtMostOncePerFirewallOutage(t *testing.T) {
 	forSeeds(t, 8, 3, nil, func(t *testing.T, f *failover) {
 		for _, least := range []time.Duration{0, 300 * time.Millisecond, time.Second} {
 			outage := least + time.Duration(f.random.Int64N(int64(300*time.Millisecond)))
@@ -282,7 +282,7 @@ func TestUnhealthyNodeDoesNotCampaignInEarlyElection(t *testing.T) {
 		unhealthy, healthy := f.server(f.others[0]).node(), f.server(f.others[1]).node()
 		h, _ := hosts.Load(unhealthy.cfg.Dir)
 		h.(*host).fault.Store(diskLow)
-		testkit.Eventually(t, "the fault is known", func() bool { return unhealthy.health.Assess().AllFaults().Grade() == wire.Unable })
+		testkit.Eventually(t, "the fault is known", func() bool { return unhealthy.health.Assess().AllFaults().OverallFitness() == wire.Unable })
 
 		aloneCanWin := f.random.IntN(3) == 0
 		if aloneCanWin {

@@ -14,7 +14,7 @@ import (
 
 // A replica becomes a voter only if it has the right checkpoint key. A leader without that key could not sign checkpoints, so no
 // record could be proved.
-func TestPromotionRequiresCheckpointKey(t *testing.T) {
+func TestReplicaCannotBecomeVoterWithoutCheckpointKey(t *testing.T) {
 	// The map's keys are substrings of the error that each misconfiguration must cause.
 	for wantError, misconfigure := range map[string]func(*Config){
 		"lacks the checkpoint-key": func(c *Config) { c.LogSigner = nil },
@@ -44,7 +44,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 				n4.replica = false
 				n4.start()
 
-				err := follower.Join(timeoutContext(t), peer, false)
+				err := follower.AddMember(timeoutContext(t), peer, false)
 				if registry.KindOf(err) != registry.Conflict || !strings.Contains(err.Error(), wantError) {
 					t.Fatalf("join: got %v, want a refusal with %q", err, wantError)
 				}

@@ -21,7 +21,7 @@ var ErrRolledBack = membership.ErrRolledBack
 var errOutcomeUnknown = &registry.Error{
 	Kind:       registry.Unavailable,
 	Detail:     "outcome unknown, safe to retry: the same signed object is never applied twice",
-	RetryAfter: peerrpc.RetryAfter,
+	RetryAfter: peerrpc.DefaultRetryDelay,
 	Cause:      cause.OutcomeUnknown,
 }
 

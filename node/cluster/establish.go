@@ -109,7 +109,7 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 // Config.ReportWait, the registry starts at its current version, and an operator raises the version later.
 func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	store := l.data.State
-	isEmpty := store.NextPosition() == 0 && store.Policy() == nil
+	isEmpty := store.NextLogPosition() == 0 && store.Policy() == nil
 	if !isEmpty || store.ClusterVersion() >= state.MaxClusterVersion {
 		return true
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // An entry from a newer release cannot be applied and must not be skipped, so the node stops with an error.
-func TestUnappliableEntryStopsNode(t *testing.T) {
+func TestNodeStopsIfEntryCannotBeApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.waitIdle(t)

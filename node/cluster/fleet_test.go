@@ -295,7 +295,7 @@ func (f *fleet) makeLeader(name string) *node {
 func (n *node) mustJoin(t testing.TB, p peerrpc.Peer, replica bool) {
 	t.Helper()
 	testkit.Eventually(t, p.Name+" is a member", func() bool {
-		err := n.Join(timeoutContext(t), p, replica)
+		err := n.AddMember(timeoutContext(t), p, replica)
 		if err != nil && registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("join %s: %v", p.Name, err)
 		}
@@ -309,7 +309,7 @@ func (n *node) mustAddReplica(t testing.TB, name string) {
 	testkit.Eventually(t, name+" is a member", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_ = n.Join(ctx, peerrpc.Peer{Name: name, Address: addressOf(name)}, true)
+		_ = n.AddMember(ctx, peerrpc.Peer{Name: name, Address: addressOf(name)}, true)
 		return startup.IsMember(n.data.Members(), name)
 	})
 }

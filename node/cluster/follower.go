@@ -37,7 +37,7 @@ type follower struct {
 	leadership   *leadership
 	reads        *reads
 	freshness    *freshness
-	reports      *report.Table
+	reports      *report.LatestReports
 	clocks       *health.Clocks
 	health       *health.Monitor
 	witnessProbe *publish.WitnessProbe
@@ -55,10 +55,10 @@ type follower struct {
 	renewals sync.WaitGroup // waits for the renewal goroutine
 
 	// Only the goroutine that executes f.run uses these fields.
-	lastTick    *health.Instant // nil before the first tick
+	lastTick    *health.ClockReading // nil before the first tick
 	lastLeader  knownLeader
-	renewedAt   health.Instant // when the last renewal began
-	renewedWith string         // the leader at the last renewal
+	renewedAt   health.ClockReading // when the last renewal began
+	renewedWith string              // the leader at the last renewal
 }
 
 // run ticks until the node closes.
@@ -102,7 +102,7 @@ func (f *follower) recordLeader(name string, term uint64) {
 }
 
 // countPause increments f.pauses if this node leads and its process was paused, which shows as a long gap between two ticks.
-func (f *follower) countPause(now health.Instant) {
+func (f *follower) countPause(now health.ClockReading) {
 	maxGap := max(f.cfg.LeaseTimeout/2, 4*tickInterval)
 	paused := f.lastTick != nil && now.Since(*f.lastTick) > maxGap
 	f.lastTick = &now
@@ -114,7 +114,7 @@ func (f *follower) countPause(now health.Instant) {
 
 // renewIfDue starts a renewal of freshness in the background, unless one is in flight. A renewal is due after report.Interval,
 // and at once when the leader has changed.
-func (f *follower) renewIfDue(now health.Instant, leader string) {
+func (f *follower) renewIfDue(now health.ClockReading, leader string) {
 	term := f.leadership.Leading()
 	if leader == f.cfg.Name && term == nil {
 		return // this node was elected, but may not propose yet
@@ -143,7 +143,7 @@ func (f *follower) renewIfDue(now health.Instant, leader string) {
 //
 // Raft's own state is not enough. While a log write hangs, and right after a process pause, Raft still says "leader" although
 // another node may have been elected.
-func (f *follower) renewAsLeader(ctx context.Context, term *lifecycle.LeaderTerm, started health.Instant) {
+func (f *follower) renewAsLeader(ctx context.Context, term *lifecycle.LeaderTerm, started health.ClockReading) {
 	if err := f.reads.confirmLeadership(ctx, term); err == nil {
 		f.freshness.advance(started)
 	}

@@ -101,7 +101,7 @@ func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 // lists former members, some of which still run with their old data. The new node must not treat them as members. It must,
 // however, accept any leader that was elected since the recovery. That includes a former member, which may have rejoined after
 // the new node joined.
-func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
+func TestNewNodeRejectsLeadersFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()

@@ -58,7 +58,7 @@ func recoveredTooSoonOn(t *testing.T, network *memNet, disabledGuards ...func(*w
 }
 
 // Recover fails while a majority of the voters is running, unless it is forced.
-func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
+func TestRecoveryIsRefusedWhileMajorityIsAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, longTimeouts)
 		f.createPassports("n1", 3)
@@ -102,7 +102,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 
 // If two of the other four voters respond, they form a majority with this node, so the recovery is rejected. If only one
 // responds, the recovery is allowed.
-func TestRecoverIsAllowedOnlyWhenQuorumIsLost(t *testing.T) {
+func TestRecoveryIsAllowedOnlyWhenQuorumIsLost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 5, nil)
 		f.createPassports("n1", 3)
@@ -381,7 +381,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 		n2.start()
 		joined := make(chan error, 1)
 		go func() {
-			joined <- n1.node().Join(timeoutContext(t), peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
+			joined <- n1.node().AddMember(timeoutContext(t), peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		}()
 		testkit.Eventually(t, "n2 is admitted", func() bool { return n2.node() != nil })
 

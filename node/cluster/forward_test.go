@@ -55,7 +55,7 @@ func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []s
 
 // A write on a follower arrives at the leader once, with the bytes that the client sent and with its
 // deadline.
-func TestFollowerForwardsWriteVerbatim(t *testing.T) {
+func TestWriteIsForwardedToLeaderUnchanged(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		follower := f.server(f.followers(leader)[0]).node()
@@ -94,7 +94,7 @@ func TestFollowerForwardsWriteVerbatim(t *testing.T) {
 
 // A create operation with a wrong signature can never be accepted. Every node refuses it locally, so forged operations do not
 // load the leader.
-func TestForgedCreateIsNotForwarded(t *testing.T) {
+func TestCreationWithBadSignatureIsNotForwarded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		_, op := newPassport()
@@ -119,7 +119,7 @@ func TestForgedCreateIsNotForwarded(t *testing.T) {
 }
 
 // The ForwardErrors counter includes both writes that were lost in transit and writes that were never sent.
-func TestFailedForwardIncrementsErrorCounter(t *testing.T) {
+func TestForwardingFailuresAreCounted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		faults := make(chan error, 1)
@@ -151,7 +151,7 @@ func TestFailedForwardIncrementsErrorCounter(t *testing.T) {
 
 // A forwarded write may fail because its connection was closed, as when the leader shuts down, or because it timed out. The
 // errors must differ. In both cases the outcome is unknown, because the leader may have applied the write.
-func TestForwardErrorDistinguishesDisconnectFromTimeout(t *testing.T) {
+func TestDisconnectAndTimeoutCauseDifferentErrors(t *testing.T) {
 	for fault, wantHangUp := range map[error]bool{
 		io.EOF:                   true,
 		syscall.ECONNRESET:       true,
@@ -181,7 +181,7 @@ func TestForwardErrorDistinguishesDisconnectFromTimeout(t *testing.T) {
 }
 
 // Without a leader, writes and linearizable reads fail promptly, and tell the client when to retry.
-func TestNoLeaderErrorIncludesRetryDelay(t *testing.T) {
+func TestClientIsToldToRetryIfNobodyLeads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.LeaderWait = 300 * time.Millisecond })
 		f.waitSettled()
@@ -207,7 +207,7 @@ func TestNoLeaderErrorIncludesRetryDelay(t *testing.T) {
 }
 
 // A linearizable read on any node immediately sees a write that any other node has acknowledged.
-func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
+func TestAcknowledgedWriteIsVisibleOnEveryNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		r := f.add("r1", true)

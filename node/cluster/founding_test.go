@@ -209,7 +209,7 @@ func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 		for i := range 3 {
 			f := startCluster(t, 1, nil)
 			leader := f.leader()
-			_, term := leader.st.Applied()
+			_, term := leader.st.AppliedIndexAndTerm()
 			if other := seen[term]; other != "" || term < 1<<30 {
 				t.Errorf("registry %d has the term %d (also used by %q), want a unique term of at least 2^30", i, term, other)
 			}
@@ -257,7 +257,7 @@ func TestDivergedReplicaExitsAfterClusterRestore(t *testing.T) {
 		// Ignore the error, because Join fails if r1 has already exited.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_ = f.leader().Join(ctx, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		_ = f.leader().AddMember(ctx, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "r1 exits", func() bool { return r1.err() != nil })
 		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
 			t.Errorf("r1 exited with %q, want it to say that the leader is of another history", err)

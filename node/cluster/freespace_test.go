@@ -67,7 +67,7 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 
 // As free space falls further below the reserve (MinFree), the leader first rejects create operations, then status statements,
 // and finally stops sealing.
-func TestWritePrioritiesWhenDiskIsLow(t *testing.T) {
+func TestCreationsAreRejectedFirstWhenDiskFills(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestWritePrioritiesWhenDiskIsLow(t *testing.T) {
 			setFree(30)
 			expect("a status", activeStatus(t, company), registry.Unavailable)
 			f.mustSeal()
-			position := f.leader().st.NextPosition()
+			position := f.leader().st.NextLogPosition()
 			testkit.Eventually(t, "a proof with the next minute's seal", func() bool { return f.proves("n1", holder, position) })
 
 			setFree(20)

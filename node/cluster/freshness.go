@@ -25,7 +25,7 @@ type freshness struct {
 	self   *membership.OwnMembership
 
 	// The state includes everything that the cluster acknowledged before asOf. asOf is nil until such a time is known.
-	asOf atomic.Pointer[health.Instant]
+	asOf atomic.Pointer[health.ClockReading]
 
 	// mu guards the fields "target" and "latest". Each is nil, or a commit point that this node has not applied yet. The target
 	// is the older of the two. It is kept because a busy node may never catch up with the latest commit point.
@@ -36,7 +36,7 @@ type freshness struct {
 
 // commitPoint is what a follower learns from its leader: at the time asOf, the commit index was at most index.
 type commitPoint struct {
-	asOf  health.Instant
+	asOf  health.ClockReading
 	index uint64
 }
 
@@ -70,11 +70,11 @@ func (f *freshness) checkBounded() error {
 		detail = fmt.Sprintf("this node's data may be %s old: bounded reads need data at most %s old",
 			age.Round(100*time.Millisecond), MaxContactAge)
 	}
-	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: peerrpc.RetryAfter}
+	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: peerrpc.DefaultRetryDelay}
 }
 
 // advance records that everything acknowledged before t is applied. It never moves asOf back.
-func (f *freshness) advance(t health.Instant) {
+func (f *freshness) advance(t health.ClockReading) {
 	for {
 		old := f.asOf.Load()
 		if old != nil && t.Monotonic <= old.Monotonic {
@@ -87,7 +87,7 @@ func (f *freshness) advance(t health.Instant) {
 }
 
 // recordCommit records that the commit index was at most "commit" at the time t. The last argument is this node's applied index.
-func (f *freshness) recordCommit(t health.Instant, commit, applied uint64) {
+func (f *freshness) recordCommit(t health.ClockReading, commit, applied uint64) {
 	_ = f.mu.Acquire(context.Background(), 1)
 	f.latest = &commitPoint{t, commit}
 	f.mu.Release(1)

@@ -36,7 +36,7 @@ func TestAddingUnreachableNodeDoesNotBreakQuorum(t *testing.T) {
 		testkit.Eventually(t, "n4 is a member without a vote", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if leader.Join(ctx, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
+			if leader.AddMember(ctx, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
 				t.Fatal("Join of an unreachable voter: got nil, want an error")
 			}
 			return f.leader().data.IsNonvoter("n4")
@@ -119,7 +119,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 // The Raft log is truncated, and then the power fails. Each acknowledged write must survive in the durable state or in the Raft
 // log. The first guard is that a snapshot flushes the state. That is not enough, because Raft's snapshot index includes barrier
 // entries, which the state never sees. The second guard is that the Raft log refuses to be truncated past the durable state.
-func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
+func TestLogKeepsEntriesUntilStateIsFlushed(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name           string

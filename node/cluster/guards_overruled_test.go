@@ -14,7 +14,7 @@ import (
 
 // A deposed leader deletes its uncommitted entries, because they conflict with the new leader's. Its disk fills up at that
 // moment, so the deletion succeeds but writing the new entries fails. The node must exit, and catch up after a restart.
-func TestNodeRecoversIfDiskFillsWhileOverwritingLog(t *testing.T) {
+func TestDeposedLeaderRecoversFromFullDisk(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
 		f := startClusterOn(t, 3, network, nil, func(name string, c *Config) {

@@ -38,7 +38,9 @@ func (h storageHooks) HeldByState() (index uint64, running bool) {
 	return max(h.c.raft.AppliedIndex(), h.c.machine.AppliedIndex()), true
 }
 
-func (h storageHooks) Term() (uint64, error) { return h.c.data.Log.GetUint64(raftlog.KeyCurrentTerm) }
+func (h storageHooks) Term() (uint64, error) {
+	return h.c.data.Log.GetUint64(raftlog.CurrentTermStoreKey)
+}
 
 // Fail implements fsm.Node. If the cause is a damaged state file, the node fails with an error that names the file.
 func (h storageHooks) Fail(why error) {

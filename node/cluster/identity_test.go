@@ -222,7 +222,7 @@ func TestLegacyDataDirIsStampedWithNodeName(t *testing.T) {
 		}
 
 		members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}}}
-		err = errors.Join(old.SetUint64(raftlog.KeyCurrentTerm, 5),
+		err = errors.Join(old.SetUint64(raftlog.CurrentTermStoreKey, 5),
 			old.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}), old.Close())
 		if err != nil {
 			t.Fatal(err)

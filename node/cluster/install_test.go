@@ -70,7 +70,7 @@ func (r bitFlipReader) Read(p []byte) (int, error) {
 
 // A node whose missing entries have been truncated from the Raft log receives a snapshot, even if the first attempt to send it
 // fails.
-func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
+func TestSnapshotIsSentAgainAfterFailure(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -143,7 +143,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			f.mustAgree()
 
 			n3 := f.server("n3").node()
-			installed, _, ok := n3.data.StateDir.InstalledIndexAndTerm()
+			installed, _, ok := n3.data.StateDir.InstalledSnapshotIndexAndTerm()
 			if !ok {
 				t.Error("precondition not met: nothing was installed")
 			}
@@ -188,7 +188,7 @@ func (f noTruncateFile) DeleteRange(first, last uint64) error {
 
 // A deposed leader has a long tail of uncommitted entries, and receives a snapshot whose index falls inside that tail. The tail
 // must be deleted.
-func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
+func TestInstallingSnapshotDeletesUncommittedEntries(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			longTimeouts(name, c)
@@ -246,7 +246,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		}
 		f.mustHavePassports("n1", all...)
 		f.mustAgree()
-		if _, _, ok := f.server("n1").node().data.StateDir.InstalledIndexAndTerm(); !ok {
+		if _, _, ok := f.server("n1").node().data.StateDir.InstalledSnapshotIndexAndTerm(); !ok {
 			t.Error("precondition not met: nothing was installed")
 		}
 
@@ -302,8 +302,8 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 
 		f.cutLogs()
 		first, last, err := n1.data.Log.Bounds()
-		at, _ := n1.st.Applied()
-		if sent, _ := next.st.Applied(); err != nil || first != at+1 || last < first || sent != at {
+		at, _ := n1.st.AppliedIndexAndTerm()
+		if sent, _ := next.st.AppliedIndexAndTerm(); err != nil || first != at+1 || last < first || sent != at {
 			t.Fatalf("precondition not met: n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v)",
 				at, first, last, sent, err)
 		}
@@ -315,7 +315,7 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 				if n == nil {
 					return false
 				}
-				_, _, sent := n.data.StateDir.InstalledIndexAndTerm()
+				_, _, sent := n.data.StateDir.InstalledSnapshotIndexAndTerm()
 				return sent
 			})
 			return
@@ -331,17 +331,17 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 // receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. So the filter compares
 // PrevLogEntry with the state's last applied entry instead. If they match, the filter sets PrevLogEntry to 0, which disables
 // Raft's own check. In either case, the filter caps the request's commit index at the original PrevLogEntry.
-func TestAppendEntriesConsistencyCheckAfterLogTruncation(t *testing.T) {
+func TestTruncatedEntryIsCheckedAgainstState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var filter *transport.Filter
-		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
+		var filter *transport.FilteringTransport
+		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.FilteringTransport) }) })
 		for _, termOffset := range []uint64{0, 1} {
 			for again := true; again; { // repeat if an entry was applied meanwhile
-				index, term := n.data.State.Applied()
+				index, term := n.data.State.AppliedIndexAndTerm()
 				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + termOffset, LeaderCommitIndex: index + 5}
 				passes := filter.Accept(raft.RPC{Command: q})
 				want := index * termOffset // 0 if the terms match, otherwise unchanged
-				now, _ := n.data.State.Applied()
+				now, _ := n.data.State.AppliedIndexAndTerm()
 				again = now != index
 				if !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
 					t.Errorf("term offset %d: accepted = %t with %+v, want true with PrevLogEntry %d and LeaderCommitIndex %d",
@@ -353,7 +353,7 @@ func TestAppendEntriesConsistencyCheckAfterLogTruncation(t *testing.T) {
 }
 
 // Two of three nodes are permanently lost. The third is recovered alone, and new nodes join it.
-func TestRecoverFromLostMajority(t *testing.T) {
+func TestClusterCanBeRecoveredFromOneSurvivor(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n2", 20)

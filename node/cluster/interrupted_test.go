@@ -60,13 +60,13 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 				}
 			}
 
-			if !startup.RestoreInterrupted(n1.dir) {
+			if !startup.WasRestoreInterrupted(n1.dir) {
 				t.Errorf("killed %s: RestoreInterrupted = false, want true", what)
 			}
 			if err := restore(bytes.NewReader(backup.Bytes())); err != nil {
 				t.Errorf("killed %s: second restore: got %v, want nil", what, err)
 			}
-			if startup.RestoreInterrupted(n1.dir) {
+			if startup.WasRestoreInterrupted(n1.dir) {
 				t.Errorf("killed %s: RestoreInterrupted = true after the second restore, want false", what)
 			}
 		}
@@ -79,7 +79,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 
 		// A restore that fails with an error cleans up after itself.
 		n1.moveTo(t.TempDir())
-		if err := restore(bytes.NewReader(backup.Bytes()[:backup.Len()/2])); err == nil || startup.RestoreInterrupted(n1.dir) {
+		if err := restore(bytes.NewReader(backup.Bytes()[:backup.Len()/2])); err == nil || startup.WasRestoreInterrupted(n1.dir) {
 			t.Errorf("half a backup: got %v, want it to be refused, and nothing to be left", err)
 		}
 	})

@@ -31,7 +31,7 @@ type leadership struct {
 	data          *startup.NodeStorage
 	others        *startup.Peers
 	clocks        *health.Clocks
-	reports       *report.Table
+	reports       *report.LatestReports
 	self          *membership.OwnMembership
 	transferWatch *handover.TransferWatchdog
 
@@ -207,7 +207,7 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 		case <-time.After(lifecycle.LeaderPollInterval):
 		case <-ctx.Done():
 			return l.explainNoLeader(err)
-		case <-l.life.Done():
+		case <-l.life.Failed():
 			return lifecycle.ErrStopped
 		case <-l.life.Closing():
 			return lifecycle.ErrClosing

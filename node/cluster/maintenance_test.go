@@ -61,13 +61,13 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 }
 
 // The Raft log keeps the entries that follow a snapshot until the snapshot's receiver has fetched them, even if the log exceeds
-// LogBytes. A larger limit, RaftLogSizeFactorWhileSendingSnapshot times LogBytes, still applies.
+// LogBytes. A larger limit, RaftLogLimitMultiplierDuringSnapshot times LogBytes, still applies.
 func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
 		f := startCluster(t, 1, func(_ string, c *Config) { c.LogBytes, c.FlushInterval = limit, time.Millisecond })
 		n := f.waitSettled()
-		_, snapshot, err := n.machine.Snapshots().Open("for another node")
+		_, snapshot, err := n.machine.SnapshotStore().Open("for another node")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 		mustKeep("while a snapshot is open")
 
 		// The larger limit applies although the snapshot is still open.
-		n.growLog(t, maintenance.RaftLogSizeFactorWhileSendingSnapshot*limit)
+		n.growLog(t, maintenance.RaftLogLimitMultiplierDuringSnapshot*limit)
 		mustCut("beyond the larger limit")
 
 		// After the snapshot is closed, the log is kept for the time set by KeepRaftLogFor.
@@ -98,9 +98,9 @@ func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		n.machine.Snapshots().KeepRaftLogFor(time.Hour) // longer than the test can take
+		n.machine.SnapshotStore().KeepRaftLogFor(time.Hour) // longer than the test can take
 		mustKeep("after a snapshot was sent")
-		n.machine.Snapshots().KeepRaftLogFor(0)
+		n.machine.SnapshotStore().KeepRaftLogFor(0)
 		mustCut("after that")
 	})
 }

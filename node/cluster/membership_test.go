@@ -35,7 +35,7 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 		for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
 			s.start()
 			follower.mustJoin(t, peerrpc.Peer{Name: s.name, Address: s.address}, s.replica)
-			if err := follower.Join(timeoutContext(t), peerrpc.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
+			if err := follower.AddMember(timeoutContext(t), peerrpc.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
 				t.Errorf("join %s again: %v", s.name, err)
 			}
 			f.mustHavePassports(s.name, all...)
@@ -57,13 +57,13 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 		// Invalid changes of membership are refused.
 		for what, bad := range map[string]func() error{
 			"an address that another has": func() error {
-				return follower.Join(timeoutContext(t), peerrpc.Peer{Name: "n5", Address: addressOf("n1")}, false)
+				return follower.AddMember(timeoutContext(t), peerrpc.Peer{Name: "n5", Address: addressOf("n1")}, false)
 			},
 			"a voter as a replica": func() error {
-				return follower.Join(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, true)
+				return follower.AddMember(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, true)
 			},
 			"a bad name": func() error {
-				return follower.Join(timeoutContext(t), peerrpc.Peer{Name: "N 5", Address: addressOf("n5")}, false)
+				return follower.AddMember(timeoutContext(t), peerrpc.Peer{Name: "N 5", Address: addressOf("n5")}, false)
 			},
 			"leadership of a replica": func() error { return follower.TransferLeadership(timeoutContext(t), "r1") },
 		} {
@@ -142,7 +142,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 
 		for who, join := range map[string]func() error{
 			"a member": func() error {
-				return asked.Join(timeoutContext(t), peerrpc.Peer{Name: moved.name, Address: moved.address}, false)
+				return asked.AddMember(timeoutContext(t), peerrpc.Peer{Name: moved.name, Address: moved.address}, false)
 			},
 			"the leader": func() error {
 				return asked.changer.SendToLeaderOnce(timeoutContext(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
@@ -354,7 +354,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 
 // The cluster version is raised only when every member is known to support it. A member without that support would stop at the
 // first command of the new version.
-func TestRaisingClusterVersionRequiresAllMembersToSupportIt(t *testing.T) {
+func TestClusterUpgradeRequiresSupportFromAllMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.makeLeader("n1")
@@ -394,7 +394,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		_, before := f.waitSettled().data.CommittedMembers()
 		f.add("r", true).start()
 		testkit.Eventually(t, "r is joined", func() bool {
-			return f.leader().Join(timeoutContext(t), peerrpc.Peer{Name: "r", Address: addressOf("r")}, true) == nil
+			return f.leader().AddMember(timeoutContext(t), peerrpc.Peer{Name: "r", Address: addressOf("r")}, true) == nil
 		})
 
 		leader := f.waitSettled()
@@ -410,13 +410,13 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 
 // Joining an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
 // one relies on this before going on to the next disk.
-func TestReaddingMemberFailsWhileMemberIsDown(t *testing.T) {
+func TestMemberCannotBeAddedAgainWhileDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 1)
 		leader := f.makeLeader("n1")
 		join := func() error {
-			return leader.Join(timeoutContext(t), peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
+			return leader.AddMember(timeoutContext(t), peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		}
 		testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
 

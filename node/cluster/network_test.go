@@ -498,7 +498,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 func TestUnknownRPCMethodIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
-		request, err := peerrpc.Encode(maintenance.HashRequest{})
+		request, err := peerrpc.Encode(maintenance.StateHashRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -277,7 +277,7 @@ func (c *Cluster) WaitReady(ctx context.Context) error {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-c.life.Done():
+		case <-c.life.Failed():
 			return c.life.Err()
 		case <-c.life.Closing():
 			return lifecycle.ErrClosing

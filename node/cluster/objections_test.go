@@ -34,7 +34,7 @@ func withoutPage(h http.Handler) http.HandlerFunc {
 func (n *node) growLogPast(t *testing.T, size int64) {
 	t.Helper()
 	for range 3 { // a new seal implies that the node tried to publish the previous one
-		for more := true; more; more = n.st.NextPosition() <= uint64(size) {
+		for more := true; more; more = n.st.NextLogPosition() <= uint64(size) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
@@ -297,7 +297,7 @@ func (f *fleet) waitForVote(name string) {
 			return false
 		}
 		_, index := n.data.CommittedMembers()
-		return index > publish.BootstrapIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
+		return index > publish.FirstConfigurationIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
 	})
 }
 

@@ -95,9 +95,9 @@ func (c *Cluster) IsLeaderless() bool {
 // can reach each other. Otherwise it returns "". Both sides report the warning. The text contains no host names or paths.
 func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
-// LeftBehind reports whether this node is on the old side of a split brain: a recovered node has reported that the recovery
+// WasDroppedByRecovery reports whether this node is on the old side of a split brain: a recovered node has reported that the recovery
 // dropped this node. Normally only a leader queries other nodes about this.
-func (c *Cluster) LeftBehind() bool { return c.others.LeftBehind() }
+func (c *Cluster) WasDroppedByRecovery() bool { return c.others.WasDroppedByRecovery() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {

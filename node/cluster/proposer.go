@@ -250,7 +250,7 @@ func (p *proposer) close() {
 		case p.slots <- struct{}{}:
 		case <-timeout:
 			return
-		case <-p.life.Done():
+		case <-p.life.Failed():
 			return
 		}
 	}

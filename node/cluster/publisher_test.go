@@ -47,7 +47,7 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 	testkit.Eventually(f.t, "all nodes have published the journal", func() bool {
 		st := f.waitSettled().st
 		p = st.Log().CurrentPublication()
-		return p != nil && uint64(p.Size) == st.NextPosition() && !slices.ContainsFunc(f.servers, func(s *server) bool {
+		return p != nil && uint64(p.Size) == st.NextLogPosition() && !slices.ContainsFunc(f.servers, func(s *server) bool {
 			n := s.node()
 			return n != nil && (n.st.Log().CurrentPublication() == nil || n.st.Log().CurrentPublication().Note != p.Note)
 		})

@@ -57,7 +57,7 @@ func TestReadDoesNotJoinLeadershipCheckInProgress(t *testing.T) {
 }
 
 // WaitIndex returns when the given Raft index is applied, or with an error when its context ends.
-func TestWaitIndex(t *testing.T) {
+func TestWaitIndexReturnsOnceIndexIsApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		at := n.AppliedIndex()
@@ -95,7 +95,7 @@ func (c watchedContext) Done() <-chan struct{} {
 // Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old state
 // have finished. A blocked reader could therefore keep a follower offline until it is so far behind that it needs another
 // snapshot.
-func TestCloseUnblocksWaitIndex(t *testing.T) {
+func TestWaitIndexFailsWhenClusterCloses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		done := make(chan error, 1)
@@ -114,7 +114,7 @@ func TestCloseUnblocksWaitIndex(t *testing.T) {
 
 // The test makes the node's record of its leadership one term older than Raft's term. Linearizable reads and writes must
 // then fail. Reads with bounded staleness still work, because the node is the only voter.
-func TestLeaderWithStaleTermRejectsWritesAndLinearizableReads(t *testing.T) {
+func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error

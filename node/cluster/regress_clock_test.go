@@ -59,7 +59,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 
 // The leader's clock jumps between two clock comparisons with its peers. Registry time must not follow the jump, because it can
 // never go back, and operations signed with a correct clock would then be rejected.
-func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
+func TestRegistryTimeIgnoresJumpOfLeadersClock(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
 			// With guardOff, the test disables the clock check, and expects the failure.
@@ -104,7 +104,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 
 // A node that had a wrong clock as the leader must stop blaming the clock once it is corrected. Otherwise every later write that
 // fails for lack of a leader would report the wrong cause.
-func TestClockErrorIsClearedAfterClockCorrection(t *testing.T) {
+func TestNodeStopsBlamingClockOnceItIsCorrected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var transfersLost atomic.Bool

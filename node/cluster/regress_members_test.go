@@ -87,7 +87,7 @@ func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 
 		release()
 		testkit.Eventually(t, "the node is admitted", func() bool { return leader.requestAdmission(t, wiped, time.Second) == nil })
-		data, _ := leader.st.Configuration()
+		data, _ := leader.st.RaftConfiguration()
 		for _, s := range raft.DecodeConfiguration(data).Servers {
 			if s.ID == raft.ServerID(wiped) && s.Suffrage == raft.Voter {
 				t.Error("a member without data was admitted before its demotion was committed")
@@ -98,7 +98,7 @@ func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 
 // Progress reports that a member sent before it was wiped must not count toward its promotion. They would make it a voter again
 // before it has caught up.
-func TestPromotionIgnoresProgressReportedBeforeWipe(t *testing.T) {
+func TestWipedNodeIsNotPromotedForEarlierProgress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
@@ -118,7 +118,7 @@ func TestPromotionIgnoresProgressReportedBeforeWipe(t *testing.T) {
 }
 
 // Dead voters are removed automatically, as long as three voters remain. A dead replica is never removed.
-func TestAutoRemovalOfSeveralDeadVoters(t *testing.T) {
+func TestSeveralDeadVotersAreRemovedAutomatically(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const dead = 2 * time.Second
 		f := startCluster(t, 5, func(_ string, c *Config) { c.RemoveDeadAfter = dead })
@@ -167,7 +167,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 			t.Fatal(err)
 		}
 		testkit.Eventually(t, "the state knows the members", func() bool {
-			data, _ := leader.st.Configuration()
+			data, _ := leader.st.RaftConfiguration()
 			return startup.IsMember(raft.DecodeConfiguration(data), name)
 		})
 
@@ -231,7 +231,7 @@ func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
 			{peerrpc.MethodOverview, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodCheck, maintenance.ComparisonRequest{}},
-			{peerrpc.MethodStateHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
+			{peerrpc.MethodStateHash, maintenance.StateHashRequest{Index: leader.AppliedIndex()}},
 			{peerrpc.MethodConfirmLeadership, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodOfferSnapshot, offerRequest{}},
 			{peerrpc.MethodAdmit, peerrpc.EmptyMessage{}},

@@ -46,7 +46,7 @@ func TestStalenessGrowsWhileDeposedLeaderHangs(t *testing.T) {
 
 // After its machine was suspended, a leader adds the suspended time to its staleness, and checks that it still leads. The
 // monotonic clock stops during a suspension, so only the wall clock shows how old the data is.
-func TestLeaderStalenessIncludesMachineSuspendTime(t *testing.T) {
+func TestLeaderCountsSuspendedTimeAsStaleness(t *testing.T) {
 	// With guardOff, the wall clock stops during the suspension too, and the test expects understated staleness.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, clocks := startSuspendable(t, guardOff)
@@ -69,7 +69,7 @@ func TestLeaderStalenessIncludesMachineSuspendTime(t *testing.T) {
 }
 
 // Like a leader, a follower adds the time for which its machine was suspended to its staleness.
-func TestFollowerStalenessIncludesMachineSuspendTime(t *testing.T) {
+func TestFollowerCountsSuspendedTimeAsStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, clocks := startSuspendable(t, false)
 		f.makeLeader("n1")

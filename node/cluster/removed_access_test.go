@@ -77,7 +77,7 @@ func TestHelloRepliesFromRemovedFounderAreIgnored(t *testing.T) {
 				hellos.Add(1)
 				return peerrpc.EncodeReply(startup.HelloReply{HasRun: true, Voters: f.founders, ConfigurationIndex: math.MaxUint64}, refusal)
 			})
-			time.Sleep(15 * time.Second) // virtual time, for several rounds of FindLeader
+			time.Sleep(15 * time.Second) // virtual time, for several rounds of RunLeaderDiscovery
 
 			if hellos.Load() == 0 {
 				t.Fatal("precondition not met: n3 got no hello")

@@ -53,7 +53,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	// Any reply, even an error, shows whether the leader still regards this node as a member.
 	_, isUnreached := errors.AsType[*peerrpc.UnreachableError](err)
 	if answered := !isUnreached; answered {
-		f.self.SetRemovalReported(errors.Is(err, peerrpc.ErrCallerNotMember))
+		f.self.SetRemovedAccordingToPeers(errors.Is(err, peerrpc.ErrCallerNotMember))
 	}
 	f.duplicates.FailIfDuplicate(err) // the leader may have seen another process with this node's name
 	if err != nil {
@@ -76,7 +76,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 // ownReport returns this node's current status.
 func (f *follower) ownReport() report.Report {
 	durable, _ := f.data.State.DurableIndex()
-	last, lastTerm := f.data.LastEntry()
+	last, lastTerm := f.data.LastIndexAndTerm()
 
 	// Read the applied index before assessing health, because some checks depend on the state. When the leader promotes a
 	// nonvoter, it assumes that the checks ran at or after the reported index (membership.VoterEligibility).
@@ -97,11 +97,11 @@ func (f *follower) ownReport() report.Report {
 		Reach:             f.data.OwnHighWaterMark(),
 		ProcessID:         f.others.ProcessID,
 		ClockWarning:      f.clocks.WarningText(),
-		Health:            faults.Grade(),
+		Health:            faults.OverallFitness(),
 		Faults:            faults,
 		Recovered:         assessment.HasOnlyClearedFaults(),
 		SlowAbilities:     f.health.SlowAbilities(),
-		UnloggedEntries:   f.data.State.PendingBackfill(),
+		UnloggedEntries:   f.data.State.EntriesLeftToBackfill(),
 		Settings:          f.leaderSettings(),
 		KeepFrom:          f.retention.LowestIndexNeededLocally(),
 

@@ -58,12 +58,12 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
 		}
-		applied, _ := n.st.Applied()
+		applied, _ := n.st.AppliedIndexAndTerm()
 		if durable, err := n.st.DurableIndex(); err != nil || durable != applied {
 			t.Errorf("durable up to %d, %v, want %d", durable, err, applied)
 		}
 
-		metas, err := n.machine.Snapshots().List()
+		metas, err := n.machine.SnapshotStore().List()
 		if err != nil || len(metas) != 1 || metas[0].Index != applied {
 			t.Errorf("List: got %v, %v, want one snapshot at %d", metas, err, applied)
 		}
@@ -76,14 +76,14 @@ func TestSnapshotMetadataMatchesAppliedState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.waitIdle(t)
-		store := n.machine.Snapshots()
+		store := n.machine.SnapshotStore()
 		metas, err := store.List()
 		if err != nil || len(metas) != 1 {
 			t.Fatalf("List: got %v, %v, want one snapshot", metas, err)
 		}
 
 		m := metas[0]
-		index, term := n.st.Applied()
+		index, term := n.st.AppliedIndexAndTerm()
 		if m.Index != index || m.Term != term || m.ConfigurationIndex != 1 || len(m.Configuration.Servers) != 1 ||
 			m.Configuration.Servers[0].ID != "a" {
 			t.Errorf("got %+v, want index %d, term %d and the configuration of entry 1", m, index, term)
@@ -95,7 +95,7 @@ func TestSnapshotMetadataMatchesAppliedState(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if data, at := n.st.Configuration(); at != 1 || len(raft.DecodeConfiguration(data).Servers) != 1 {
+		if data, at := n.st.RaftConfiguration(); at != 1 || len(raft.DecodeConfiguration(data).Servers) != 1 {
 			t.Error("an ordinary snapshot changed the configuration")
 		}
 	})
@@ -111,9 +111,9 @@ func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		index, term := n.st.Applied()
+		index, term := n.st.AppliedIndexAndTerm()
 		forced := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}, {ID: "b", Address: "b", Suffrage: raft.Nonvoter}}}
-		s, err := n.machine.Snapshots().Create(1, index+1, term, forced, 1, nil)
+		s, err := n.machine.SnapshotStore().Create(1, index+1, term, forced, 1, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -191,7 +191,7 @@ func TestRaftLogIsTrimmedAtSizeLimit(t *testing.T) {
 }
 
 // If the entries to be trimmed are already durable in the state, trimming does not flush the state again.
-func TestRaftLogTrimmingSkipsRedundantFlush(t *testing.T) {
+func TestTrimmingDoesNotFlushStateUnnecessarily(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) {
@@ -223,7 +223,7 @@ func TestRaftLogTrimmingSkipsRedundantFlush(t *testing.T) {
 }
 
 // FlushInterval is measured from the last flush of any kind, including Pebble's own.
-func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
+func TestFlushIntervalRestartsAfterAnyFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		time.Sleep(defaults.FlushInterval / 2) // virtual time
@@ -235,7 +235,7 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 
 		_, op := newPassport()
 		n.mustSubmit(t, op)
-		applied, _ := n.st.Applied()
+		applied, _ := n.st.AppliedIndexAndTerm()
 		testkit.Eventually(t, "the write is flushed", func() bool {
 			durable, err := n.st.DurableIndex()
 			return err == nil && durable >= applied
@@ -345,7 +345,7 @@ func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			index, _ := n.st.Applied()
+			index, _ := n.st.AppliedIndexAndTerm()
 			tt.corrupt(t, index, log)
 			if err := log.Close(); err != nil {
 				t.Fatal(err)
@@ -396,7 +396,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := db.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil { // simulates a crash right after this write
+		if err := db.SetUint64(raftlog.CurrentTermStoreKey, 1); err != nil { // simulates a crash right after this write
 			t.Fatal(err)
 		}
 		if err := db.Close(); err != nil {
@@ -418,7 +418,7 @@ func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 	})
 }
 
-func TestConfigIsValidated(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Config{
 		{Name: "a"},             // no directory

@@ -53,7 +53,7 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 
 // A restore that omits a write shifts all later log positions. The old and new timelines therefore share only the entries before
 // the omitted write, and a cursor past that point would refer to a different entry.
-func TestTimelineForkPointAfterPartialRestore(t *testing.T) {
+func TestTimelinesShareOnlyEntriesBeforeOmittedWrite(t *testing.T) {
 	t.Parallel()
 	runInBubble(t, "restore", func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -63,7 +63,7 @@ func TestTimelineForkPointAfterPartialRestore(t *testing.T) {
 
 		var shared fsm.HistoryPrefix
 		var ended uint64
-		leaveOut := func(draft *fsm.RestoreDraft, h archive.Header) error {
+		leaveOut := func(draft *fsm.RestoringState, h archive.Header) error {
 			shared = fsm.HistoryPrefix{Position: h.Position - 3, Index: h.Index - 3}
 			draft.SharedPrefix = &shared
 			ended = draft.Timelines().Current().Number
@@ -216,7 +216,7 @@ func (s *server) storedTerm() uint64 {
 	}
 	defer log.Close()
 
-	term, err := log.GetUint64(raftlog.KeyCurrentTerm)
+	term, err := log.GetUint64(raftlog.CurrentTermStoreKey)
 	if err != nil {
 		s.f.t.Fatal(err)
 	}
@@ -225,7 +225,7 @@ func (s *server) storedTerm() uint64 {
 
 // One member of a running registry is restored from a backup. It has lost the entries that it acknowledged since that backup, so
 // it must refuse to start rather than vote. Once it is wiped, it is readmitted.
-func TestMemberRestoredIntoLiveClusterRefusesToStart(t *testing.T) {
+func TestRestoredMemberCannotStartInLiveCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n1", 20)

@@ -121,7 +121,7 @@ func TestScrubKeepsEntriesForLaggingFollower(t *testing.T) {
 		if first := f.leader().logFirst(); first <= 1 {
 			t.Errorf("the log begins at %d: no scrub has run", first)
 		}
-		if _, _, installed := f.server("n3").node().data.StateDir.InstalledIndexAndTerm(); installed {
+		if _, _, installed := f.server("n3").node().data.StateDir.InstalledSnapshotIndexAndTerm(); installed {
 			t.Error("n3 needed a snapshot")
 		}
 	})

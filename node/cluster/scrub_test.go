@@ -106,7 +106,7 @@ func scrub(t *testing.T, n *node) {
 
 // An erasure scrub rewrites the Raft log's file, and must also copy the key-value pairs in it (Raft's stable store). A node that
 // lost its restore record, for example, would look to its peers as if it had never been restored.
-func TestErasureScrubPreservesRaftStableStore(t *testing.T) {
+func TestScrubPreservesMetadataInRaftLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		notes := [][]byte{[]byte("dcann-restored"), []byte("dcann-recovered")}
@@ -117,11 +117,11 @@ func TestErasureScrubPreservesRaftStableStore(t *testing.T) {
 		}
 
 		before := n.valuesInFile(t)
-		if err := n.data.Log.Rewrite(t.Context()); err != nil {
+		if err := n.data.Log.RewriteFile(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 
-		for _, key := range append(notes, raftlog.KeyCurrentTerm, []byte("dcann-identity")) {
+		for _, key := range append(notes, raftlog.CurrentTermStoreKey, []byte("dcann-identity")) {
 			if before[string(key)] == "" {
 				t.Errorf("precondition not met: there is no %s", key)
 			}

@@ -39,7 +39,7 @@ func (n *node) seals(t testing.TB) (count int) {
 
 // sealed reports whether the registry's log ends in a seal.
 func (n *node) sealed() bool {
-	last, _ := n.st.LogEntries(max(n.st.NextPosition(), 1)-1, 1)
+	last, _ := n.st.LogEntries(max(n.st.NextLogPosition(), 1)-1, 1)
 	return len(last) == 1 && last[0].Type == registry.EntrySeal
 }
 
@@ -151,7 +151,7 @@ func TestOnlineUpgradeBackfillsTransparencyLog(t *testing.T) {
 		}
 
 		for _, s := range f.servers {
-			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.PendingBackfill() == 0 })
+			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.EntriesLeftToBackfill() == 0 })
 		}
 
 		// Keep writing while the nodes report the new release and the cluster version is raised.

@@ -84,7 +84,7 @@ func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 		time.AfterFunc(time.Second, func() { f.net.isolate(s.name) })
 		ctx, cancel := context.WithTimeout(t.Context(), 2*membership.JoinSilenceTimeout)
 		defer cancel()
-		err := leader.Join(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, false)
+		err := leader.AddMember(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "has been silent") {
 			t.Errorf("Join: got %v, want an error that the node has been silent", err)
 		}
@@ -93,7 +93,7 @@ func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 
 // The joining node has the wrong checkpoint key, but the caller's deadline expires before Join rejects the key. The error must
 // still mention the key.
-func TestJoinTimeoutErrorReportsCheckpointKeyMismatch(t *testing.T) {
+func TestJoinReportsWrongKeyEvenAfterTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)
 		leader := f.waitAllUp()
@@ -104,7 +104,7 @@ func TestJoinTimeoutErrorReportsCheckpointKeyMismatch(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		err := leader.Join(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, false)
+		err := leader.AddMember(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "gets no vote") || !strings.Contains(err.Error(), "key") {
 			t.Errorf("Join: got %v, want an error about the checkpoint key", err)
 		}

@@ -22,8 +22,8 @@ func TestSplitBrainIsReportedOnBothSides(t *testing.T) {
 			})
 		}
 
-		oldSide := f.server("n2").node().LeftBehind() || f.server("n3").node().LeftBehind()
-		if recovered := f.server("n1").node().LeftBehind(); recovered || !oldSide {
+		oldSide := f.server("n2").node().WasDroppedByRecovery() || f.server("n3").node().WasDroppedByRecovery()
+		if recovered := f.server("n1").node().WasDroppedByRecovery(); recovered || !oldSide {
 			t.Errorf("LeftBehind: got %t on the recovered side and %t on the old side, want false and true", recovered, oldSide)
 		}
 
@@ -74,7 +74,7 @@ func TestClusterDetailsAreHiddenFromFormerMember(t *testing.T) {
 	})
 }
 
-func TestSplitBrainClaimFromRemovedNodeIsIgnored(t *testing.T) {
+func TestRemovedNodeCannotTriggerSplitBrainWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")

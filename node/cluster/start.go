@@ -36,7 +36,7 @@ const (
 	// logCacheEntries is how many of the latest entries stay in memory for followers: at most 32 MiB.
 	logCacheEntries = 64
 
-	// The constant "never" is Raft's snapshot interval. It disables automatic snapshots, because maintenance.Compactor triggers
+	// The constant "never" is Raft's snapshot interval. It disables automatic snapshots, because maintenance.RaftLogCompactor triggers
 	// snapshots itself.
 	never = 24 * 365 * time.Hour
 )
@@ -112,7 +112,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err != nil {
 		return nil, err
 	}
-	ready, err := startup.Prepare(ctx, life.Context(), cfg.startupConfig(), data)
+	ready, err := startup.PrepareNode(ctx, life.Context(), cfg.startupConfig(), data)
 	if err != nil {
 		return nil, errors.Join(err, data.Log.Close())
 	}
@@ -155,10 +155,10 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 	}
 	filter.Transport = c.transport.Transport
 
-	logEnd, _ := c.data.LastEntry()
+	logEnd, _ := c.data.LastIndexAndTerm()
 	logStore := c.data.Log.AsGuardedLog(storageHooks{c})
 	stableStore := c.data.Log.StableStore(life.Closing())
-	instance, err := cfg.StartRaft(raftConfig(*cfg, logger), c.machine, logStore, stableStore, c.machine.Snapshots(), filter)
+	instance, err := cfg.StartRaft(raftConfig(*cfg, logger), c.machine, logStore, stableStore, c.machine.SnapshotStore(), filter)
 	if err != nil {
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
@@ -193,7 +193,7 @@ func openTransport(name string, others *startup.Peers, accepts func(from string)
 }
 
 // startLocalLoops starts the goroutines that every node runs.
-func (c *Cluster) startLocalLoops(filter *transport.Filter) {
+func (c *Cluster) startLocalLoops(filter *transport.FilteringTransport) {
 	c.life.Go(c.disconnectOnFailure)
 	c.life.Go(filter.Run)
 	c.life.Go(c.leadership.run)
@@ -221,7 +221,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 
 	c.life.Go(func() { c.transferWatch.Run(c.leadership) })
 	c.life.Go(c.newAutopilot(logger).Run)
-	c.life.Go(discovery.FindLeader)
+	c.life.Go(discovery.RunLeaderDiscovery)
 	c.life.Go(discovery.GreetUncontactedNodes)
 	c.life.Go(c.follower.saveHighWaterMarks)
 	c.life.Go(c.comparer.Run)
@@ -243,7 +243,7 @@ func (c *Cluster) participate() {
 // stayed connected, it would keep sending heartbeats, and no other node would start an election.
 func (c *Cluster) disconnectOnFailure() {
 	select {
-	case <-c.life.Done():
+	case <-c.life.Failed():
 	case <-c.life.Closing():
 		return
 	}
@@ -261,7 +261,7 @@ func (c *Cluster) disconnectOnFailure() {
 func (c *Cluster) Close() error {
 	c.closeOnce.Do(func() {
 		err := c.shutdown()
-		c.life.DrainStateStoreUsers()
+		c.life.WaitForStateStoreUsers()
 		_ = c.clocks.Watch.Save() // on failure, the next start just uses older clock data
 
 		// A state that has failed or was replaced must not be flushed.
@@ -295,6 +295,6 @@ func (c *Cluster) shutdown() error {
 	c.life.Wait()
 	c.reads.termQueries.close()
 	c.writes.proposer.inFlight.Wait()
-	c.data.Log.FailWrites(errors.New("the Raft log is closed"))
+	c.data.Log.RejectFutureWrites(errors.New("the Raft log is closed"))
 	return errors.Join(raftErr, networkErr)
 }

@@ -49,7 +49,7 @@ func TestStartupCheckUsesCurrentVoters(t *testing.T) {
 			s.fs = nil
 			s.start()
 			testkit.Eventually(t, name+" is joined", func() bool {
-				return f.leader().Join(timeoutContext(t), peerrpc.Peer{Name: name, Address: addressOf(name)}, replica) == nil
+				return f.leader().AddMember(timeoutContext(t), peerrpc.Peer{Name: name, Address: addressOf(name)}, replica) == nil
 			})
 			return s
 		}
@@ -74,7 +74,7 @@ func TestStartupCheckUsesCurrentVoters(t *testing.T) {
 }
 
 // A node receives hello requests from its peers during Recover, when Raft is not running. These requests must not crash the node.
-func TestPeerHelloDuringRecoverDoesNotPanic(t *testing.T) {
+func TestRecoveringNodeSurvivesHelloFromPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()

@@ -77,7 +77,7 @@ type Status struct {
 	// SnapshotsSent counts the snapshots made for nodes that need entries which the Raft log has already dropped.
 	SnapshotsSent uint64
 	// LogWrites is a histogram of Raft log write latencies, fsync included.
-	LogWrites raftlog.Histogram
+	LogWrites raftlog.DurationHistogram
 }
 
 // Status returns the node's current status. After Close, only Name is set.
@@ -119,7 +119,7 @@ func (c *Cluster) Status() Status {
 		Forwarded:              c.writes.forwarded.Load(),
 		ForwardErrors:          c.writes.forwardErrors.Load(),
 		Pauses:                 c.follower.pauses.Load(),
-		SnapshotsSent:          c.machine.Snapshots().SentCount(),
+		SnapshotsSent:          c.machine.SnapshotStore().SentCount(),
 		LogWrites:              c.data.Log.WriteLatencies(),
 	}
 

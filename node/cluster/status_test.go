@@ -37,7 +37,7 @@ func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		ago := func(d time.Duration) health.Instant { return c.clocks.Instant().Minus(d) }
+		ago := func(d time.Duration) health.ClockReading { return c.clocks.Instant().Minus(d) }
 		expectReady := func(ready bool, when string) {
 			t.Helper()
 			if err := c.Ready(); (err == nil) != ready {
@@ -104,7 +104,7 @@ func TestLeaderChangeIsDetectedOncePerTerm(t *testing.T) {
 }
 
 // Status and LocalOverview fill in the fields from which the metrics are computed.
-func TestStatusPopulatesMetricFields(t *testing.T) {
+func TestStatusIncludesValuesForMetrics(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		_, op := newPassport()

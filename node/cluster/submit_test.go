@@ -176,7 +176,7 @@ func TestBatchRespectsCommandLimit(t *testing.T) {
 
 // The proposer waits for more commands only while another batch is in flight. It waits at most batchWait, and not at all if many
 // commands are queued. The test simulates a batch in flight by sending to p.slots.
-func TestProposerDelaysBatchOnlyWhileAnotherIsUncommitted(t *testing.T) {
+func TestBatchIsDelayedOnlyWhileAnotherIsPending(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p := n.newProposer() // not started
@@ -221,7 +221,7 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 
 // A write may depend on an earlier write that another node has acknowledged, but that this node has not applied yet. To avoid
 // rejecting such a write, a node returns a rejection only after a read barrier and a second validation.
-func TestRejectedWriteIsRevalidatedAfterReadBarrier(t *testing.T) {
+func TestWriteIsRecheckedBeforeItIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		stale := errors.New("refused by a state of the past")
@@ -264,7 +264,7 @@ func TestSubmitReturnsAtDeadline(t *testing.T) {
 	})
 }
 
-func TestCloseUnblocksSubmitters(t *testing.T) {
+func TestSubmitReturnsWhenClusterCloses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var wg sync.WaitGroup
@@ -291,7 +291,7 @@ func TestCloseUnblocksSubmitters(t *testing.T) {
 
 // A write that is still queued when the leader shuts down must fail with an error that identifies the shutdown as planned.
 // Otherwise the follower that forwarded the write would log a warning.
-func TestWriteQueuedAtCloseFailsWithShutdownError(t *testing.T) {
+func TestQueuedWriteFailsWhenLeaderShutsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		w := n.newWrites() // its proposer is not started, so the write stays queued

@@ -19,7 +19,7 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 		f.mustSeal() // so that no seal is appended between the backup and the call of NextPosition
 		data := f.backup()
 		original := f.waitSettled().st.Timelines()
-		position := f.waitSettled().st.NextPosition()
+		position := f.waitSettled().st.NextLogPosition()
 		if len(original) != 1 {
 			t.Fatalf("a new registry has the timelines %+v, want one", original)
 		}
@@ -80,7 +80,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 
 		// All nodes' logs agree up to the position "shared". Then n1 is isolated, and appends an entry that only it has.
 		f.waitSettled()
-		shared := deposed.st.NextPosition()
+		shared := deposed.st.NextLogPosition()
 		before := deposed.st.Timelines()
 		network.isolate("n1")
 		end := deposed.raft.LastIndex()

@@ -141,7 +141,7 @@ func TestSnapshotIsNotSentToNodeWithoutDiskSpace(t *testing.T) {
 		testkit.Eventually(t, "the join names the lack of space", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err := leader.Join(ctx, peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
+			err := leader.AddMember(ctx, peerrpc.Peer{Name: "n2", Address: addressOf("n2")}, false)
 			return err != nil && strings.Contains(err.Error(), "no room for a copy")
 		})
 		if open := leader.data.StateDir.Snapshots(); copies.Load() != 0 || len(open) != 0 {
@@ -164,11 +164,11 @@ func TestOneAppendEntriesRequestCanCarry64Batches(t *testing.T) {
 
 // A leader that missed a reply resends the first entries after a snapshot. The entry that precedes them is no longer in any Raft
 // log, so the receiver must compare the request's first entry with its own log instead.
-func TestAppendEntriesRetryAfterSnapshot(t *testing.T) {
+func TestFollowerAcceptsResentEntriesAfterSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var filter *transport.Filter
-		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
-		index, term := n.st.Applied()
+		var filter *transport.FilteringTransport
+		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.FilteringTransport) }) })
+		index, term := n.st.AppliedIndexAndTerm()
 
 		// If the request's first entry has the same term as the stored entry, the filter sets PrevLogEntry to 0, so that Raft
 		// skips its check of the preceding entry. Otherwise the request stays as it is.

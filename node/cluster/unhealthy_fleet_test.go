@@ -176,7 +176,7 @@ func (f *faultyFleet) proves(name string, p *passport, position uint64) (proved 
 			if last := n.st.Log().CurrentPublication(); last == nil || uint64(last.Size) <= position {
 				return
 			}
-			b, err := n.st.Log().Bundle(f.t.Context(), p.id, proof.Query{}, func() error { return nil })
+			b, err := n.st.Log().BuildBundle(f.t.Context(), p.id, proof.Query{}, func() error { return nil })
 			if err == nil {
 				_, err = proof.Verify(b, f.trust, nil, time.Now())
 			}

@@ -50,7 +50,7 @@ func TestOutdatedReleaseCannotJoin(t *testing.T) {
 			c.Net = otherRelease{c.Net, startup.HelloReply{MaxClusterVersion: 0, Version: "of old"}}
 		})
 		leader := f.waitSettled()
-		err := leader.Join(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		err := leader.AddMember(timeoutContext(t), peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		want := fmt.Sprintf("release of old, which supports cluster versions up to 0, and this registry is at cluster version %d",
 			state.MaxClusterVersion)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), want) {

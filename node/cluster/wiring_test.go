@@ -44,14 +44,14 @@ func (lazySnapshot) Release()                             {}
 
 // acceptFormerMembers disables the filters that drop Raft messages from former members.
 func acceptFormerMembers(w *wiring) {
-	filter := w.trans.(*transport.Filter)
+	filter := w.trans.(*transport.FilteringTransport)
 	filter.FormerMembers = nil
 	filter.Trusts = func(string) bool { return true }
 }
 
 // withoutRPCFilter connects Raft to the network without any filter.
 func withoutRPCFilter(w *wiring) {
-	f := w.trans.(*transport.Filter)
+	f := w.trans.(*transport.FilteringTransport)
 	w.trans = f.Transport
 	f.Transport = deaf{f.Transport}
 }

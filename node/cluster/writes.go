@@ -34,7 +34,7 @@ type writes struct {
 	leadership *leadership
 	reads      *reads
 	proposer   *proposer
-	reports    *report.Table
+	reports    *report.LatestReports
 	clocks     *health.Clocks
 	space      *health.FreeSpaceGuard
 	backups    *backupCheck
@@ -103,7 +103,7 @@ func (w *writes) clusterVersionSubmission(clusterVersion uint32) submission {
 
 // checkClusterVersion returns an error unless all members are ready for the cluster version.
 func (w *writes) checkClusterVersion(clusterVersion uint32) error {
-	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.PendingBackfill(),
+	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.EntriesLeftToBackfill(),
 		w.raft.Members(), w.reports.All(), time.Now())
 }
 
@@ -213,7 +213,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Write
 	select {
 	case <-w.proposer.closing:
 		return lifecycle.ErrClosing
-	case <-w.life.Done():
+	case <-w.life.Failed():
 		return lifecycle.ErrStopped
 	default:
 	}

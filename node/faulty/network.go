@@ -42,5 +42,5 @@ func (l selfConfirmedLinks) Probe(ctx context.Context, name, address, method str
 	return l.Links.(peerrpc.AddressProber).Probe(ctx, name, address, method, request)
 }
 
-// Interrupt implements peerrpc.Interrupter.
-func (l selfConfirmedLinks) Interrupt() { l.Links.(peerrpc.Interrupter).Interrupt() }
+// Interrupt implements peerrpc.RaftReceiveInterrupter.
+func (l selfConfirmedLinks) Interrupt() { l.Links.(peerrpc.RaftReceiveInterrupter).Interrupt() }

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// RestoreDraft is the state database of a restore in progress. Unlike a running node's state, it can be rolled back to a savepoint.
-type RestoreDraft struct {
+// RestoringState is the state database of a restore in progress. Unlike a running node's state, it can be rolled back to a savepoint.
+type RestoringState struct {
 	*state.Store // replaced by RollBackToSavepoint
 
 	// SharedPrefix is the history that this state shares with the original registry. The caller sets it when it applies entries
@@ -24,25 +24,25 @@ type RestoreDraft struct {
 // HistoryPrefix is the beginning of a registry's history: the log entries before Position, and the Raft entries up to Index.
 type HistoryPrefix struct{ Position, Index uint64 }
 
-// OpenRestoreDraft opens the state in dir. o.FS must be set.
-func OpenRestoreDraft(dir string, o state.Options) (*RestoreDraft, error) {
+// OpenRestoringState opens the state in dir. o.FS must be set.
+func OpenRestoringState(dir string, o state.Options) (*RestoringState, error) {
 	store, err := state.Open(dir, o)
 	if err != nil {
 		return nil, err
 	}
-	return &RestoreDraft{Store: store, dir: dir, options: o}, nil
+	return &RestoringState{Store: store, dir: dir, options: o}, nil
 }
 
 // savepointDir returns the savepoint's directory. It is named so that OpenDir and RemoveAll clean it up after a crash.
-func (d *RestoreDraft) savepointDir() string { return d.dir + partial }
+func (d *RestoringState) savepointDir() string { return d.dir + partial }
 
-func (d *RestoreDraft) savepointState() string {
+func (d *RestoringState) savepointState() string {
 	return d.options.FS.PathJoin(d.savepointDir(), "state")
 }
 
 // SetSavepoint takes a snapshot of the state for RollBackToSavepoint. It returns an empty scratch file, which the caller must
 // close. ReleaseSavepoint and Close remove both the snapshot and the file.
-func (d *RestoreDraft) SetSavepoint() (vfs.File, error) {
+func (d *RestoringState) SetSavepoint() (vfs.File, error) {
 	fs := d.options.FS
 	if err := fs.MkdirAll(d.savepointDir(), 0o700); err != nil {
 		return nil, err
@@ -53,11 +53,11 @@ func (d *RestoreDraft) SetSavepoint() (vfs.File, error) {
 	return fs.Create(fs.PathJoin(d.savepointDir(), "notes"), vfs.WriteCategoryUnspecified)
 }
 
-func (d *RestoreDraft) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
+func (d *RestoringState) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
 
 // RollBackToSavepoint discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only
 // Close may be called.
-func (d *RestoreDraft) RollBackToSavepoint() error {
+func (d *RestoringState) RollBackToSavepoint() error {
 	fs := d.options.FS
 	err := d.Store.Close()
 	d.Store = nil
@@ -80,7 +80,7 @@ func (d *RestoreDraft) RollBackToSavepoint() error {
 }
 
 // Close closes the state, and removes the savepoint.
-func (d *RestoreDraft) Close() (err error) {
+func (d *RestoringState) Close() (err error) {
 	if d.Store != nil {
 		err = d.Store.Close()
 	}

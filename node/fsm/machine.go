@@ -31,7 +31,7 @@ type Machine struct {
 	st      *state.Store
 	node    Node
 	applied appliedIndex
-	snaps   *Snapshots
+	snaps   *SnapshotStore
 
 	failed    error        // once set, no more entries are applied
 	unflushed atomic.Int64 // bytes of entries applied since the last Flush
@@ -41,13 +41,13 @@ type Machine struct {
 // New returns the FSM for the state st, which lives in dir. If dir is nil, the node can neither send nor install
 // snapshots.
 func New(st *state.Store, dir *Dir, node Node) *Machine {
-	m := &Machine{st: st, node: node, snaps: &Snapshots{st: st, dir: dir, node: node}}
-	index, _ := st.Applied()
+	m := &Machine{st: st, node: node, snaps: &SnapshotStore{st: st, dir: dir, node: node}}
+	index, _ := st.AppliedIndexAndTerm()
 	m.applied.advance(index)
 	return m
 }
 
-func (m *Machine) Snapshots() *Snapshots { return m.snaps }
+func (m *Machine) SnapshotStore() *SnapshotStore { return m.snaps }
 
 // AppliedIndex returns the index of the last entry whose effects are visible in the state.
 func (m *Machine) AppliedIndex() uint64 { return m.applied.load() }
@@ -60,14 +60,16 @@ func (m *Machine) WaitUntilApplied(ctx context.Context, quit <-chan struct{}, in
 
 func (m *Machine) IsApplying() bool { return m.applying.Load() }
 
-// Progress is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
-type Progress struct {
+// ProgressMarker is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
+type ProgressMarker struct {
 	applied      uint64
 	lastReceived int64
 }
 
-// Progress returns the current Progress. Two equal results mean that the node has made no progress in between.
-func (m *Machine) Progress() Progress { return Progress{m.applied.load(), m.snaps.waitingSince.Load()} }
+// ProgressMarker returns the current Progress. Two equal results mean that the node has made no progress in between.
+func (m *Machine) ProgressMarker() ProgressMarker {
+	return ProgressMarker{m.applied.load(), m.snaps.waitingSince.Load()}
+}
 
 // IsWaitingForSnapshotData reports whether this node is waiting for the next bytes of a snapshot.
 func (m *Machine) IsWaitingForSnapshotData() bool { return m.snaps.waitingSince.Load() != 0 }
@@ -141,7 +143,7 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if m.failed != nil {
 		return nil, m.failed
 	}
-	index, _ := m.st.Applied()
+	index, _ := m.st.AppliedIndexAndTerm()
 	return &flushSnapshot{st: m.st, index: index}, nil
 }
 

@@ -14,7 +14,7 @@ import (
 // an archive, which the sink unpacks beside the active state. For a local snapshot, Raft writes nothing and only calls
 // Close. Not safe for concurrent use: Raft uses it from one goroutine.
 type sink struct {
-	snaps              *Snapshots
+	snaps              *SnapshotStore
 	id                 string
 	index, term        uint64
 	configuration      []byte // the encoded Raft configuration
@@ -53,7 +53,7 @@ func (s *sink) startReceiving() error {
 	if d == nil {
 		return ErrNoTransferDir
 	}
-	if index, _ := s.snaps.st.Applied(); s.index < index {
+	if index, _ := s.snaps.st.AppliedIndexAndTerm(); s.index < index {
 		return fmt.Errorf("refused an outdated snapshot: another node sends its state as of index %d, "+
 			"but this node has applied %d already", s.index, index)
 	}
@@ -70,12 +70,12 @@ func (s *sink) startReceiving() error {
 
 	s.name = d.newName(s.index, s.term)
 	s.partial = d.trackIncoming(s.name + partial)
-	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: SnapshotDiskReserve}, nil)
+	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.ReceiveLimits{Reserve: SnapshotMinFreeBytes}, nil)
 	return nil
 }
 
-// SnapshotDiskReserve is how many bytes of disk space must stay free when a snapshot is received.
-const SnapshotDiskReserve = 64 << 20
+// SnapshotMinFreeBytes is how many bytes of disk space must stay free when a snapshot is received.
+const SnapshotMinFreeBytes = 64 << 20
 
 // Cancel implements raft.SnapshotSink.
 func (s *sink) Cancel() error {
@@ -100,11 +100,11 @@ func (s *sink) Close() error {
 
 	// Nothing was written, so this is a local snapshot. Raft will now truncate its log, which may hold the only other copy
 	// of the cluster's configuration. So the state must hold that configuration durably.
-	data, configurationIndex := s.snaps.st.Configuration()
+	data, configurationIndex := s.snaps.st.RaftConfiguration()
 	if bytes.Equal(data, s.configuration) || configurationIndex > s.index {
 		return nil // unchanged, or the state has applied a newer one since
 	}
-	if err := s.snaps.st.SetConfiguration(s.configuration, s.configurationIndex); err != nil {
+	if err := s.snaps.st.SetRaftConfiguration(s.configuration, s.configurationIndex); err != nil {
 		return fmt.Errorf("cannot persist the Raft configuration: %w", err)
 	}
 	return s.snaps.st.Flush()

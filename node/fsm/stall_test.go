@@ -76,7 +76,7 @@ func TestSlowReceiverDiskIsNotMistakenForStalledSender(t *testing.T) {
 
 	h := stream.Header()
 	machine := New(st, stateDir, fakeNode{term: h.Term})
-	snaps := machine.Snapshots()
+	snaps := machine.SnapshotStore()
 
 	// expectStalled checks whether the stall timer is running. It should run only while the receiver is waiting for bytes.
 	expectStalled := func(when string, want bool) {

@@ -19,7 +19,7 @@ import (
 // it, so the Raft log is not truncated while it is open, nor for keepLogAfterSend afterwards.
 type sentSnapshot struct {
 	*StateSnapshot
-	snaps  *Snapshots
+	snaps  *SnapshotStore
 	closed bool
 }
 
@@ -102,9 +102,9 @@ func describe(h *archive.Header, st *state.Store) {
 	index, hash := st.StateHash()
 	h.Index = index
 	h.StateHash = hex.EncodeToString(hash[:])
-	_, h.Term = st.Applied()
-	h.Configuration, h.ConfigurationIndex = st.Configuration()
-	h.Position = st.NextPosition()
+	_, h.Term = st.AppliedIndexAndTerm()
+	h.Configuration, h.ConfigurationIndex = st.RaftConfiguration()
+	h.Position = st.NextLogPosition()
 	h.ClusterVersion = st.ClusterVersion()
 	h.Created = time.Now().UTC()
 

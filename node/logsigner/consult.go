@@ -25,7 +25,7 @@ type LogConfirmationRequest struct {
 	MaxSignedSize int64            // the largest size that an earlier leader can have signed
 	Published     string           // the last signed checkpoint of the same origin; empty if there is none
 	Keys          []string         // note verifier keys that have signed the log
-	Log           Log
+	Log           StoredLog
 
 	// Empty is the signed checkpoint of size 0 (Signer.SignEmptyCheckpoint). A witness reports its size only in response to a checkpoint
 	// whose signature it accepts. Empty is sent if Published is "", or if the witness rejects Published's key.

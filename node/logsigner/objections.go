@@ -132,9 +132,9 @@ func (s *ObjectionStore) ForOrigin(origin string) []Objection {
 	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
 }
 
-// Active returns the objections that forbid signing a log. It considers the stored objections and the ones just
+// BlockingObjections returns the objections that forbid signing a log. It considers the stored objections and the ones just
 // received from witnesses, which it does not store.
-func (s *ObjectionStore) Active(origin string, received ...Objection) []Objection {
+func (s *ObjectionStore) BlockingObjections(origin string, received ...Objection) []Objection {
 	all := s.ForOrigin(origin)
 	for _, o := range received {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
@@ -145,7 +145,7 @@ func (s *ObjectionStore) Active(origin string, received ...Objection) []Objectio
 	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add stores objections, which come from Active or from another node. If it returns nil, all objections added so far
+// Add stores objections, which come from BlockingObjections or from another node. If it returns nil, all objections added so far
 // are on disk.
 func (s *ObjectionStore) Add(newObjections ...Objection) error {
 	s.mu.Lock()

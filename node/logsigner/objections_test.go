@@ -40,9 +40,9 @@ func TestWitnessObjectionsSurviveRestartUntilOverruled(t *testing.T) {
 	} {
 		err := step.do(n.OpenObjectionStore())
 		s := n.OpenObjectionStore()
-		if !errors.Is(err, step.wantErr) || len(s.Active("log")) != step.wantActive || len(s.Active("other")) > 0 {
+		if !errors.Is(err, step.wantErr) || len(s.BlockingObjections("log")) != step.wantActive || len(s.BlockingObjections("other")) > 0 {
 			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log",
-				step.name, err, s.Active("log"), step.wantErr, step.wantActive)
+				step.name, err, s.BlockingObjections("log"), step.wantErr, step.wantActive)
 		}
 	}
 }

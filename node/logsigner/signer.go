@@ -37,8 +37,8 @@ type Signer struct {
 	GuardPath string     // path of the guard file, which records the last signed checkpoint; its directory must exist
 }
 
-// Log is the node's stored copy of the transparency log.
-type Log interface {
+// StoredLog is the node's stored copy of the transparency log.
+type StoredLog interface {
 	// CheckRoot returns nil if the log had this root at the given size, and proof.ErrOtherRoot if it had a different root. After
 	// any other error, the root is unknown.
 	CheckRoot(size int64, root merkle.Hash) error
@@ -63,13 +63,13 @@ func CheckOriginHost(host string) error {
 //   - the given log does not contain c;
 //   - c has a lower timeline number than the last signed checkpoint;
 //   - c is in the same timeline as the last signed checkpoint, but does not extend it.
-func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) {
+func (s *Signer) Sign(c proof.Checkpoint, log StoredLog) (string, error) {
 	return s.SignWithConfigIndex(c, log, 0)
 }
 
 // SignWithConfigIndex is like Sign, and also records configIndex in the guard file, for LastSignedCheckpoint. configIndex is the
 // Raft index of the cluster's current configuration, or 0 if it is unknown.
-func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
+func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, configIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
 		return "", err
@@ -192,7 +192,7 @@ func (s *Signer) readGuard() (last proof.Checkpoint, configIndex uint64, err err
 }
 
 // checkGuard returns an error if signing c could contradict the checkpoint in the guard file.
-func (s *Signer) checkGuard(c proof.Checkpoint, log Log) error {
+func (s *Signer) checkGuard(c proof.Checkpoint, log StoredLog) error {
 	last, _, err := s.readGuard()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -124,7 +124,7 @@ func (l starvedLog) CheckRoot(size int64, root merkle.Hash) error {
 func TestSignerDoesNotAdviseResetAfterSystemError(t *testing.T) {
 	log := fakeLog{5: {5}, 6: {6}}
 	n := &Signer{Key: testkit.Key(), GuardPath: filepath.Join(t.TempDir(), "guard")}
-	sign := func(size int64, in Log) error {
+	sign := func(size int64, in StoredLog) error {
 		_, err := n.Sign(proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log[size]}, in)
 		return err
 	}

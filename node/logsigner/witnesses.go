@@ -74,8 +74,8 @@ type witnessState struct {
 	failed bool          // the last request failed, and the operator was notified
 }
 
-// CheckWitnesses returns an error of kind Invalid if the witnesses in trust cannot form the quorum for this host's log.
-func CheckWitnesses(trust *proof.Trust, originHost string) error {
+// CheckWitnessesCanFormQuorum returns an error of kind Invalid if the witnesses in trust cannot form the quorum for this host's log.
+func CheckWitnessesCanFormQuorum(trust *proof.Trust, originHost string) error {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(originHost) {
 		if !isHTTPURL(w.URL) {
@@ -166,7 +166,7 @@ type cosignature struct {
 // RequestCosignatures sends a signed checkpoint to all witnesses, and returns the CosigningRound that collects their responses.
 // Failed requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a
 // slow witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumTimeout.
-func (ws *WitnessClient) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
+func (ws *WitnessClient) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log StoredLog) *CosigningRound {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumTimeout)
 	ws.endRound = end
@@ -192,7 +192,7 @@ func (ws *WitnessClient) RequestCosignatures(ctx context.Context, c proof.Checkp
 // cosignWithRetries asks one witness to cosign the checkpoint of r, and retries until it succeeds. Cancelling ctx aborts a
 // request in flight, while cancelling the round context only stops the retries. The first failures, up to reportedAttempts, each
 // send r an empty cosignature, so that r stops waiting for this witness.
-func (ws *WitnessClient) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *CosigningRound) {
+func (ws *WitnessClient) cosignWithRetries(ctx, round context.Context, w proof.Witness, log StoredLog, r *CosigningRound) {
 	a := ws.states[w.Name]
 	select {
 	case a.lock <- struct{}{}:
@@ -221,7 +221,7 @@ func (ws *WitnessClient) cosignWithRetries(ctx, round context.Context, w proof.W
 
 // cosign asks one witness to cosign c. If the witness reports a different old size than expected, cosign retries once with
 // that size.
-func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
+func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log StoredLog) (s cosignature, err error) {
 	ctx, cancel := context.WithTimeout(ctx, QuorumTimeout)
 	defer cancel()
 
@@ -279,7 +279,7 @@ func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Ch
 
 // contradicts reports whether a witness refused to advance from the old size to checkpoint c because it has seen a different
 // history.
-func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
+func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log StoredLog, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
 		return int64(size) > c.Size // the witness has cosigned more entries than this log has

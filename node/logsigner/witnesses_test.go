@@ -64,7 +64,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 //
 // In the table, the error "too few" means that the response did not count towards the quorum. The published checkpoint has size
 // 7. The variable "lost" is a fork of the log.
-func TestConfirmLogIsCurrent(t *testing.T) {
+func TestWitnessesMustConfirmThatLogIsCurrent(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	published := r.Seal()
@@ -101,7 +101,7 @@ func TestConfirmLogIsCurrent(t *testing.T) {
 
 // A refusal to cosign is an objection only if it shows that the witness has seen a different history. Status 409 reports a
 // conflict with the witness's checkpoint. Status 422 rejects the proof or, from an auditor, the log's content.
-func TestClassificationOfWitnessRefusals(t *testing.T) {
+func TestRefusalIsObjectionOnlyIfHistoriesDiffer(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
@@ -225,7 +225,7 @@ func TestSlowWitnessIsNotAwaitedAfterQuorum(t *testing.T) {
 
 // After status 429, a witness gets no requests until Retry-After has passed. The pause is capped, and an invalid header means the
 // default pause. The fake clock starts at midnight on 1 January 2000.
-func TestWitnessRetryAfterIsHonoured(t *testing.T) {
+func TestRetryWaitsAsLongAsWitnessAsks(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{
 		"20":                            20 * time.Second,

@@ -118,7 +118,7 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, e
 		return "", nil, fmt.Errorf("expected TLS 1.3 with a certificate signed by %s: %w", m.config.CA, err)
 	}
 
-	name = NameOf(conn)
+	name = RemoteNodeName(conn)
 	if err := checkName(name); err != nil {
 		return name, nil, fmt.Errorf("the certificate's first DNS name is not a valid node name: %w", err)
 	}

@@ -23,12 +23,12 @@ import (
 // testAuthority is a registry's CA, with a directory for its certificate files.
 type testAuthority struct {
 	dir       string
-	authority *Authority
+	authority *CertificateAuthority
 }
 
 func newTestAuthority(t *testing.T) *testAuthority {
 	t.Helper()
-	a, err := NewAuthority("test", time.Now().Add(-100*time.Hour))
+	a, err := NewCertificateAuthority("test", time.Now().Add(-100*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,9 +51,9 @@ func (ca *testAuthority) issue(t *testing.T, name string) Config {
 
 // issueAt writes the named node's certificate and key. The other arguments are the issuing CA, the start of the certificate's
 // one-day validity, and the name in the certificate.
-func (ca *testAuthority) issueAt(t *testing.T, name string, by *Authority, at time.Time, subject string) Config {
+func (ca *testAuthority) issueAt(t *testing.T, name string, by *CertificateAuthority, at time.Time, subject string) Config {
 	t.Helper()
-	cert, key, err := by.Issue(subject, []string{"localhost", "127.0.0.1"}, at, 24*time.Hour)
+	cert, key, err := by.IssueCertificate(subject, []string{"localhost", "127.0.0.1"}, at, 24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,9 +13,9 @@ import (
 
 // Closing a mesh with connections of every kind and in every state leaves no goroutine behind. The synctest bubble would fail the
 // test otherwise.
-func TestMeshCloseEndsAllConnectionsAndGoroutines(t *testing.T) {
+func TestClosedMeshLeavesNoGoroutines(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 		m1, m2 := open(t, c1), open(t, c2)
@@ -83,7 +83,7 @@ func TestMeshCloseEndsAllConnectionsAndGoroutines(t *testing.T) {
 // Dialling fails after the Raft layer or the mesh was closed, because the new connection would leak.
 func TestDialFailsAfterClose(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))

@@ -19,7 +19,7 @@ import (
 // certificate.
 func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		// Certificates are valid for a day, so n1's has an hour left.
 		n1 := open(t, ca.issueAt(t, "n1", ca.authority, time.Now().Add(-23*time.Hour), "n1"))
@@ -55,7 +55,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 // n1 listens on a loopback address. That is a fault only if it has a peer on another machine, and no peer has connected.
 func TestLoopbackListenerIsReportedIfPeersAreRemote(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		n1 := open(t, ca.issue(t, "n1"))
 

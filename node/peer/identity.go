@@ -21,8 +21,8 @@ type identity struct {
 	summary       wire.NodeCertificate
 }
 
-// CheckFiles returns the error that Open would return for the Cert, Key and CA files. Only those fields and Name must be set.
-func (c Config) CheckFiles() error {
+// CheckCertificateFiles returns the error that Open would return for the Cert, Key and CA files. Only those fields and Name must be set.
+func (c Config) CheckCertificateFiles() error {
 	_, err := c.load(time.Now())
 	return err
 }

@@ -120,14 +120,14 @@ func TestOpenWaitsForCertificateRenewalToFinish(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c := ca.issue(t, "n1")
 				trusted, _, err := ca.authority.PEM()
 				if err != nil {
 					t.Fatal(err)
 				}
-				newCert, newKey, err := ca.authority.Issue("n1", nil, time.Now(), time.Hour)
+				newCert, newKey, err := ca.authority.IssueCertificate("n1", nil, time.Now(), time.Hour)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -160,9 +160,9 @@ func TestOpenWaitsForCertificateRenewalToFinish(t *testing.T) {
 
 // A registry moves to another CA, and trusts both CAs during the move. Connections that were made with the old CA stay open until
 // that CA is removed.
-func TestReloadRotatesCA(t *testing.T) {
+func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
@@ -232,7 +232,7 @@ func TestReloadRotatesCA(t *testing.T) {
 // Reload rejects a certificate that is not valid yet, and accepts it later without another change to the files.
 func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m := open(t, ca.issue(t, "n1"))
 		// The times in a certificate are whole seconds. So this one becomes valid in 2 to 3 s.

@@ -22,15 +22,15 @@ const (
 	backdate = 5 * time.Minute
 )
 
-// Authority is the certificate authority for the nodes of one registry. Anybody who has its key can issue a certificate
+// CertificateAuthority is the certificate authority for the nodes of one registry. Anybody who has its key can issue a certificate
 // that the registry's nodes accept. All keys are P-256. Safe for concurrent use.
-type Authority struct {
+type CertificateAuthority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-// NewAuthority creates a CA with a new key. Its certificate is valid for AuthorityValidity from now.
-func NewAuthority(commonName string, now time.Time) (*Authority, error) {
+// NewCertificateAuthority creates a CA with a new key. Its certificate is valid for AuthorityValidity from now.
+func NewCertificateAuthority(commonName string, now time.Time) (*CertificateAuthority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -49,12 +49,12 @@ func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("certificate authority %q: %w", commonName, err)
 	}
-	return &Authority{cert: cert, key: key}, nil
+	return &CertificateAuthority{cert: cert, key: key}, nil
 }
 
-// LoadAuthority parses the output of Authority.PEM. certsPEM may also hold other CAs' certificates; LoadAuthority uses the one
+// LoadCertificateAuthority parses the output of Authority.PEM. certsPEM may also hold other CAs' certificates; LoadCertificateAuthority uses the one
 // that matches the key.
-func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
+func LoadCertificateAuthority(certsPEM, keyPEM []byte) (*CertificateAuthority, error) {
 	certs, err := parseCerts(certsPEM)
 	if err != nil {
 		return nil, fmt.Errorf("certificate authority: %w", err)
@@ -73,14 +73,14 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 		if !ok {
 			return nil, errors.New("certificate authority: expected an ECDSA key")
 		}
-		return &Authority{cert: cert, key: key}, nil
+		return &CertificateAuthority{cert: cert, key: key}, nil
 	}
 	return nil, fmt.Errorf("certificate authority: none of the %d certificates matches the authority's private key: %w",
 		len(certs), err)
 }
 
 // HasIssued reports whether this CA signed the first certificate in certPEM.
-func (a *Authority) HasIssued(certPEM []byte) (bool, error) {
+func (a *CertificateAuthority) HasIssued(certPEM []byte) (bool, error) {
 	certs, err := parseCerts(certPEM)
 	if err != nil {
 		return false, err
@@ -89,7 +89,7 @@ func (a *Authority) HasIssued(certPEM []byte) (bool, error) {
 }
 
 // ExpiresAt returns when the CA certificate expires. No certificate that the CA issues is valid for longer.
-func (a *Authority) ExpiresAt() time.Time { return a.cert.NotAfter }
+func (a *CertificateAuthority) ExpiresAt() time.Time { return a.cert.NotAfter }
 
 // parseCerts reads the certificates in text. It returns an error if there is none.
 func parseCerts(text []byte) ([]*x509.Certificate, error) {
@@ -112,18 +112,18 @@ func parseCerts(text []byte) ([]*x509.Certificate, error) {
 
 // PEM returns the certificate and the private key (PKCS #8) as PEM. Every node gets the certificate as its CA
 // file; no node gets the key.
-func (a *Authority) PEM() (cert, key []byte, err error) {
+func (a *CertificateAuthority) PEM() (cert, key []byte, err error) {
 	if key, err = keyToPEM(a.key); err != nil {
 		return nil, nil, err
 	}
 	return certToPEM(a.cert), key, nil
 }
 
-// Issue creates a key and a certificate for the named node, both as PEM. The certificate allows server and client authentication.
+// IssueCertificate creates a key and a certificate for the named node, both as PEM. The certificate allows server and client authentication.
 // Its first DNS name is the node's name. Each host is added as a further DNS name, or as an IP address.
 //
 // The certificate is valid for the given duration from now, but it never outlives the authority's own certificate.
-func (a *Authority) Issue(nodeName string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {
+func (a *CertificateAuthority) IssueCertificate(nodeName string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {
 	if err := checkName(nodeName); err != nil {
 		return nil, nil, err
 	}

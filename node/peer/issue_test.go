@@ -12,7 +12,7 @@ import (
 func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	original, err := NewAuthority("Registry LT nodes", now)
+	original, err := NewCertificateAuthority("Registry LT nodes", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,13 +22,13 @@ func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	a, err := LoadAuthority(certPEM, keyPEM)
+	a, err := LoadCertificateAuthority(certPEM, keyPEM)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	// A repeated host name is listed once, and the certificate expires no later than the CA.
-	nodeCert, nodeKey, err := a.Issue("n1", []string{"n1.example", "10.0.0.1", "n1"}, now, 2*AuthorityValidity)
+	nodeCert, nodeKey, err := a.IssueCertificate("n1", []string{"n1.example", "10.0.0.1", "n1"}, now, 2*AuthorityValidity)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,10 +51,10 @@ func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 	}
 
 	// Loading needs a CA certificate and its matching key.
-	if _, err := LoadAuthority(nodeCert, nodeKey); err == nil {
+	if _, err := LoadCertificateAuthority(nodeCert, nodeKey); err == nil {
 		t.Error("LoadAuthority accepted a node's certificate")
 	}
-	if _, err := LoadAuthority(certPEM, nodeKey); err == nil {
+	if _, err := LoadCertificateAuthority(certPEM, nodeKey); err == nil {
 		t.Error("LoadAuthority accepted a key that does not match")
 	}
 
@@ -63,7 +63,7 @@ func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 		t.Errorf("Issued for its own certificate = %t, %v, want true", issued, err)
 	}
 
-	next, err := NewAuthority("next", now)
+	next, err := NewCertificateAuthority("next", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,19 +81,19 @@ func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 
 	// In a file with two CA certificates, the key selects the matching one, in either order.
 	for _, bundle := range []string{string(nextCert) + string(certPEM), string(certPEM) + string(nextCert)} {
-		if loaded, err := LoadAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
+		if loaded, err := LoadCertificateAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
 			t.Errorf("LoadAuthority from a bundle of two: got %v, want the authority that matches the key", err)
 		}
 	}
 
 	// Nothing is issued for an invalid node name, or after the CA has expired.
 	for _, name := range []string{"", "a b", "*.x", "10.0.0.1", "n1="} {
-		if _, _, err := a.Issue(name, nil, now, time.Hour); err == nil {
+		if _, _, err := a.IssueCertificate(name, nil, now, time.Hour); err == nil {
 			t.Errorf("a certificate was issued for %q", name)
 		}
 	}
 
-	if _, _, err := a.Issue("n1", nil, now.Add(2*AuthorityValidity), time.Hour); err == nil {
+	if _, _, err := a.IssueCertificate("n1", nil, now.Add(2*AuthorityValidity), time.Hour); err == nil {
 		t.Error("a certificate was issued after the authority's end")
 	}
 }

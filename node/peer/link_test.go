@@ -64,7 +64,7 @@ func transport(m *Mesh) *raft.NetworkTransport {
 // Two hashicorp/raft transports exchange requests over the mesh, even after one of them is replaced.
 func TestRaftTransportsExchangeRequestsOverMesh(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
@@ -147,7 +147,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 	s := &http.Server{
 		ReadHeaderTimeout: 10 * time.Second,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			return context.WithValue(ctx, peerKey{}, NameOf(c))
+			return context.WithValue(ctx, peerKey{}, RemoteNodeName(c))
 		},
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/wait" {
@@ -194,7 +194,7 @@ func call(ctx context.Context, c *http.Client, url string) (string, error) {
 // Nodes call each other over HTTP by name. The server learns the caller's name, and connections are reused.
 func TestNodesCallEachOtherByNameOverHTTP(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "N2.registry.example"))
@@ -244,7 +244,7 @@ func TestNodesCallEachOtherByNameOverHTTP(t *testing.T) {
 // finishes the last requests.
 func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
@@ -272,13 +272,13 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	})
 }
 
-// NameOf returns the peer's name only for a Mesh connection.
-func TestNameOfIsEmptyForNonMeshConnection(t *testing.T) {
+// RemoteNodeName returns the peer's name only for a Mesh connection.
+func TestConnectionOutsideMeshHasNoPeerName(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()
 	defer a.Close()
 	defer b.Close()
-	if got := NameOf(a); got != "" {
+	if got := RemoteNodeName(a); got != "" {
 		t.Errorf("NameOf(pipe) = %q, want no name", got)
 	}
 	if !strings.HasPrefix(kind(9).String(), "byte 0x") {
@@ -289,7 +289,7 @@ func TestNameOfIsEmptyForNonMeshConnection(t *testing.T) {
 // The handshake's deadline must not close a connection that is in use.
 func TestHandshakeDeadlineIsCleared(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))

@@ -166,10 +166,10 @@ func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)}
 // RPCListener may be called again.
 func (m *Mesh) RPCListener() net.Listener { return m.openLayer(kindCalls) }
 
-// NameOf returns the name of the node at the other end of an accepted connection, from its verified
+// RemoteNodeName returns the name of the node at the other end of an accepted connection, from its verified
 // certificate. It returns "" for a connection that is not from a Mesh. It is meant for
 // http.Server.ConnContext.
-func NameOf(conn net.Conn) string {
+func RemoteNodeName(conn net.Conn) string {
 	t, ok := conn.(*tls.Conn)
 	if !ok {
 		return ""

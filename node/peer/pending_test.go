@@ -51,7 +51,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	for name, from := range map[string][]string{"from the member's own address": few[:1], "from a few addresses": few} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 				c1.HandshakeTimeout = time.Hour // idle connections never time out
@@ -89,7 +89,7 @@ func (r remote) RemoteAddr() net.Addr { return r.addr }
 // There are four slots for unauthenticated connections. When they are full, the oldest connection of the largest group is
 // evicted. Connections are grouped first by whether the address is a member's, then by address, and then as idle or handshaking.
 // Each case adds connections in order, and lists the ones that remain.
-func TestPendingConnectionEvictionOrder(t *testing.T) {
+func TestOldestConnectionOfLargestGroupIsEvicted(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, add, remaining string // lists of addresses: "!" marks a started handshake, and 10.0.0.1 is a member

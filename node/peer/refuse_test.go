@@ -155,7 +155,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c := ca.issue(t, "n1")
 				var log logBuffer
@@ -165,7 +165,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 				layer := m.Raft()
 				go func() {
 					if conn, err := layer.Accept(); err == nil {
-						t.Errorf("Raft got a connection of %q", NameOf(conn))
+						t.Errorf("Raft got a connection of %q", RemoteNodeName(conn))
 						conn.Close()
 					}
 				}()
@@ -214,7 +214,7 @@ func send(addr, text string) (net.Conn, error) {
 // A dial error names the node, its address, and what the dialler expected.
 func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1 := ca.issue(t, "n1")
 		c1.Admit = func(name string) bool { return name != "n9" }
@@ -297,10 +297,10 @@ func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 // A wildcard certificate is not accepted as a node's certificate.
 func TestWildcardCertificateIsRefused(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m := open(t, ca.issue(t, "n2"))
-		cert, key, err := ca.authority.Issue("n1", []string{"*.example"}, time.Now(), time.Hour)
+		cert, key, err := ca.authority.IssueCertificate("n1", []string{"*.example"}, time.Now(), time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -318,7 +318,7 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 // MaxConns limits each kind of connection separately, so calls cannot lock Raft out. A closed connection frees its slot.
 func TestRaftAndRPCHaveSeparateConnectionLimits(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c := ca.issue(t, "n1")
 		c.MaxConns = 2
@@ -356,9 +356,9 @@ func TestRaftAndRPCHaveSeparateConnectionLimits(t *testing.T) {
 }
 
 // At MaxHandshakes, the oldest unauthenticated connection is closed to make room for a new one, and the eviction is logged.
-func TestMaxHandshakesEvictsOldestUnauthenticatedConnection(t *testing.T) {
+func TestOldestUnauthenticatedConnectionIsClosedAtLimit(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c := ca.issue(t, "n1")
 		var log logBuffer
@@ -389,7 +389,7 @@ func TestMaxHandshakesEvictsOldestUnauthenticatedConnection(t *testing.T) {
 // A connection is closed if no server accepts it.
 func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c := ca.issue(t, "n1")
 		var log logBuffer
@@ -453,7 +453,7 @@ func TestRepeatedRPCsFromNonMemberCauseWarning(t *testing.T) {
 // connections are warnings, because its key may have been stolen.
 func TestNodeWarnsIfRemovedPeerKeepsConnecting(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		var log logBuffer
 		var removed atomic.Bool

@@ -15,7 +15,7 @@ import (
 // follows the operator's guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting the first CA.
 func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 
@@ -75,7 +75,7 @@ func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 			}
 		}
 
-		next, err := NewAuthority("next", time.Now())
+		next, err := NewCertificateAuthority("next", time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -125,7 +125,7 @@ func (endlessReader) Read(b []byte) (int, error) { return len(b), nil }
 // connection would otherwise outlive it.
 func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))

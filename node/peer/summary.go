@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Certificate returns a summary of the node certificate and CAs that are in use.
-func (m *Mesh) Certificate() wire.NodeCertificate { return m.identity.Load().summary }
+// CertificateSummary returns a summary of the node certificate and CAs that are in use.
+func (m *Mesh) CertificateSummary() wire.NodeCertificate { return m.identity.Load().summary }
 
-// Certificate returns a summary of the node certificate and CAs in the files on disk. It returns the same errors as CheckFiles.
-func (c Config) Certificate() (wire.NodeCertificate, error) {
+// ReadCertificateSummary returns a summary of the node certificate and CAs in the files on disk. It returns the same errors as CheckCertificateFiles.
+func (c Config) ReadCertificateSummary() (wire.NodeCertificate, error) {
 	id, err := c.load(time.Now())
 	if err != nil {
 		return wire.NodeCertificate{}, err

@@ -4,7 +4,7 @@ import "testing"
 
 // A Raft address has the form NAME=HOST:PORT. All three parts are required, and the name must be a valid node name, not an IP
 // address.
-func TestParseRaftAddress(t *testing.T) {
+func TestRaftAddressRequiresNameHostAndPort(t *testing.T) {
 	t.Parallel()
 	name, hostport, err := parseRaftAddress(RaftAddress("n2", "[::1]:7500"))
 	if err != nil || name != "n2" || hostport != "[::1]:7500" {

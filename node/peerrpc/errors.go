@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// RetryAfter is the default delay that a caller is told to wait before a retry. It is longer than an election takes with the
+// DefaultRetryDelay is the default delay that a caller is told to wait before a retry. It is longer than an election takes with the
 // default settings.
-const RetryAfter = time.Second
+const DefaultRetryDelay = time.Second
 
 // Unavailablef returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
 func Unavailablef(format string, args ...any) error {
 	return &registry.Error{
-		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.FromFormatArgs(args...),
+		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: DefaultRetryDelay, Cause: cause.FromFormatArgs(args...),
 	}
 }
 
@@ -36,7 +36,7 @@ func (e *UnreachableError) Error() string {
 }
 
 func (e *UnreachableError) Unwrap() []error {
-	return []error{&registry.Error{Kind: registry.Unavailable, RetryAfter: RetryAfter}, e.Cause}
+	return []error{&registry.Error{Kind: registry.Unavailable, RetryAfter: DefaultRetryDelay}, e.Cause}
 }
 
 // DialError is a failure to connect to another node.
@@ -74,13 +74,13 @@ var (
 	// ErrCallerNotMember is returned to a node that is not a member of the cluster. The message is worded for that node's
 	// clients.
 	ErrCallerNotMember = &registry.Error{
-		Kind: registry.Unavailable, RetryAfter: RetryAfter, Cause: cause.NotMember,
+		Kind: registry.Unavailable, RetryAfter: DefaultRetryDelay, Cause: cause.NotMember,
 		Detail: "the node that was asked is not a member of the registry any more: ask another",
 	}
 
 	// ErrNoLeader is returned by a node that is not the leader. Nothing was done, so a retry is safe.
 	ErrNoLeader = &registry.Error{
-		Kind: registry.Unavailable, RetryAfter: RetryAfter, Cause: cause.NoLeader,
+		Kind: registry.Unavailable, RetryAfter: DefaultRetryDelay, Cause: cause.NoLeader,
 		Detail: "this node does not lead, or not yet: nothing was written, try again",
 	}
 )

@@ -18,7 +18,7 @@ type Peer struct{ Name, Address string }
 
 // Validate returns an error if the name or the address of p is invalid.
 func (p Peer) Validate() error {
-	if !IsValidName(p.Name) {
+	if !IsValidNodeName(p.Name) {
 		return fmt.Errorf("node %s=%s: the name is %q: expected 1 to 63 of a-z, 0-9, . and -", p.Name, p.Address, p.Name)
 	}
 	if host, port, err := net.SplitHostPort(p.Address); err != nil || host == "" || port == "" {
@@ -73,8 +73,8 @@ type Links interface {
 // outage the next bytes can take a full minute.
 const SnapshotStallTimeout = 90 * time.Second
 
-// Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
-type Interrupter interface{ Interrupt() }
+// RaftReceiveInterrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
+type RaftReceiveInterrupter interface{ Interrupt() }
 
 // RaftConnFilter is implemented by Links that can filter Raft connections by the peer's authenticated name.
 type RaftConnFilter interface {
@@ -92,9 +92,9 @@ type AddressProber interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 
-// IsValidName reports whether a node name is valid: 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at each
+// IsValidNodeName reports whether a node name is valid: 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at each
 // end.
-func IsValidName(name string) bool { return namePattern.MatchString(name) }
+func IsValidNodeName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 

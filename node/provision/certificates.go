@@ -20,7 +20,7 @@ func ReadNodeCertificates(env Dependencies, dir string) (map[string]wire.NodeCer
 		if err != nil {
 			return nil, err
 		}
-		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.Certificate()
+		certificate, err := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.ReadCertificateSummary()
 		if err != nil {
 			return nil, errtag.Usage(err)
 		}

@@ -35,7 +35,7 @@ type ClusterDir struct {
 	policy        []byte // the signed policy, ending in a newline
 	accreditation []byte // accreditation key as PEM; nil if the policy was signed elsewhere
 	checkpointKey []byte // contents of the checkpoint key file
-	authority     *peer.Authority
+	authority     *peer.CertificateAuthority
 	trusted       []byte // PEM certificates of all CAs that the nodes trust
 	extras        extras
 	more          map[string][]byte // additional files, keyed by path in the directory
@@ -79,8 +79,8 @@ func (d *ClusterDir) IsFounder(nodeName string) bool {
 	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == nodeName })
 }
 
-// SecretFileNames lists, as a phrase for messages, the files that must never be copied to a node.
-func (d *ClusterDir) SecretFileNames() string {
+// DescribeSecretFiles lists, as a phrase for messages, the files that must never be copied to a node.
+func (d *ClusterDir) DescribeSecretFiles() string {
 	names := authorityKeyFile
 	if d.accreditation != nil {
 		names = node.AccreditationKeyFile + " and " + names
@@ -104,7 +104,7 @@ func (d *ClusterDir) RequiresManualBootstrap() bool {
 	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
 }
 
-// Write atomically creates the directory that NewClusterDir or NewCountry has planned.
+// Write atomically creates the directory that NewClusterDir or GenerateCountry has planned.
 func (d *ClusterDir) Write() error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
@@ -156,7 +156,7 @@ func (d *ClusterDir) filesOf(n Node, now time.Time) (map[string][]byte, error) {
 	}
 
 	// The certificate names the node but no address, so it stays valid when the node moves.
-	cert, key, err := d.authority.Issue(n.Name, nil, now, peer.AuthorityValidity)
+	cert, key, err := d.authority.IssueCertificate(n.Name, nil, now, peer.AuthorityValidity)
 	if err != nil {
 		return nil, err
 	}

@@ -34,9 +34,9 @@ type CountryOptions struct {
 	ManualFounding    bool     // require "dcann cluster found" even for a test country
 }
 
-// NewCountry generates the keys and settings of all of a country's servers, and the root zone's first proposal. It writes
+// GenerateCountry generates the keys and settings of all of a country's servers, and the root zone's first proposal. It writes
 // nothing.
-func NewCountry(env Dependencies, o CountryOptions) (*ClusterDir, *board.Proposal, error) {
+func GenerateCountry(env Dependencies, o CountryOptions) (*ClusterDir, *board.Proposal, error) {
 	d := planCluster(env, o.Dir, nodesOf(o.Servers), "registry."+o.Domain)
 	entry := federation.Country{Code: o.Code, Operator: o.Operator, Contact: o.Contact}
 	err := d.found(string(o.Code), "", o.CheckpointKey, func(p *registry.Policy) error {

@@ -28,8 +28,8 @@ type CountryDir struct {
 	first   int // index of the server that runs the root zone's keeper
 }
 
-// OpenCountry finds the servers in a country's directory.
-func OpenCountry(env Dependencies, dir string) (*CountryDir, error) {
+// OpenCountryDir finds the servers in a country's directory.
+func OpenCountryDir(env Dependencies, dir string) (*CountryDir, error) {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server Server) bool { return server.First })
 	if first < 0 {

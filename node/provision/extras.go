@@ -121,7 +121,7 @@ func (d *ClusterDir) readWitnesses(path string) ([]byte, error) {
 
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
-		err = logsigner.CheckWitnesses(trust, d.logHost)
+		err = logsigner.CheckWitnessesCanFormQuorum(trust, d.logHost)
 	}
 	return text, err
 }

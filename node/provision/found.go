@@ -147,7 +147,7 @@ func firstCheckpointKey(env Dependencies, name string) ([]byte, error) {
 
 // readPolicy loads the first policy from a file, and sets the country from it.
 func (d *ClusterDir) readPolicy(path string) (err error) {
-	if d.policy, err = input.ReadStatement(path); err != nil {
+	if d.policy, err = input.ReadSignedStatement(path); err != nil {
 		return errtag.Usage(err)
 	}
 	p, err := registry.ParsePolicy(d.policy, nil)

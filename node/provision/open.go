@@ -47,7 +47,7 @@ func Open(env Dependencies, dir string) (*ClusterDir, error) {
 			return nil, errtag.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}
-	if d.authority, err = peer.LoadAuthority(d.trusted, key); err != nil {
+	if d.authority, err = peer.LoadCertificateAuthority(d.trusted, key); err != nil {
 		return nil, errtag.Usage(fmt.Errorf("%s: %w", dir, err))
 	}
 
@@ -94,7 +94,7 @@ func (d *ClusterDir) checkMembersAgree() error {
 		if m.config.Policy == "" {
 			continue // the node is already bootstrapped, and needs no first policy
 		}
-		text, err := input.ReadStatement(m.config.Policy)
+		text, err := input.ReadSignedStatement(m.config.Policy)
 		text = append(text, '\n')
 		switch {
 		case err != nil:

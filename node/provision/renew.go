@@ -17,8 +17,8 @@ type RenewalResult struct {
 	Expires time.Time           // expiry of the newest certificate in Files
 }
 
-func newAuthority(country registry.Country, now time.Time) (*peer.Authority, error) {
-	return peer.NewAuthority("dcann registry of country "+string(country), now)
+func newAuthority(country registry.Country, now time.Time) (*peer.CertificateAuthority, error) {
+	return peer.NewCertificateAuthority("dcann registry of country "+string(country), now)
 }
 
 // RenewCertificates issues new certificates for the named nodes, or for all nodes if none are named. The certificates are valid
@@ -40,7 +40,7 @@ func (d *ClusterDir) RenewCertificates(nodeNames []string, validity time.Duratio
 		if len(nodeNames) > 0 && !slices.Contains(nodeNames, n.Name) {
 			continue
 		}
-		cert, key, err := d.authority.Issue(n.Name, nil, d.env.Now(), validity)
+		cert, key, err := d.authority.IssueCertificate(n.Name, nil, d.env.Now(), validity)
 		if err != nil {
 			return RenewalResult{}, errtag.Usage(err)
 		}
@@ -68,9 +68,9 @@ func (d *ClusterDir) renewal(nodes []member, expires time.Time, names ...string)
 	return RenewalResult{Files: files, Expires: expires}
 }
 
-// AddAuthority creates a new CA, which issues all later certificates. It writes the CA certificates before the key, so that after
+// AddCertificateAuthority creates a new CA, which issues all later certificates. It writes the CA certificates before the key, so that after
 // an interruption the key still matches one of them.
-func (d *ClusterDir) AddAuthority() (RenewalResult, error) {
+func (d *ClusterDir) AddCertificateAuthority() (RenewalResult, error) {
 	next, err := newAuthority(d.Country, d.env.Now())
 	if err != nil {
 		return RenewalResult{}, err
@@ -92,9 +92,9 @@ func (d *ClusterDir) AddAuthority() (RenewalResult, error) {
 	return d.renewal(d.members, next.ExpiresAt(), nodeCAFile), nil
 }
 
-// DropOldAuthorities removes all CAs but the newest. It fails if any node's certificate was issued by an older CA, because the
+// DropOldCertificateAuthorities removes all CAs but the newest. It fails if any node's certificate was issued by an older CA, because the
 // other nodes would reject that node.
-func (d *ClusterDir) DropOldAuthorities() (RenewalResult, error) {
+func (d *ClusterDir) DropOldCertificateAuthorities() (RenewalResult, error) {
 	for _, n := range d.members {
 		path := d.path(n.Name, nodeCertFile)
 		cert, err := os.ReadFile(path)

@@ -44,7 +44,7 @@ func (s secret) addNode(env Dependencies, settings string) error {
 	}
 
 	identity := peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}
-	if _, err := identity.Certificate(); err != nil {
+	if _, err := identity.ReadCertificateSummary(); err != nil {
 		return errtag.Usagef("%s: %w", settings, err)
 	}
 

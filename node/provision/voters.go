@@ -99,9 +99,9 @@ func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	return nil
 }
 
-// ReplaceSettings atomically replaces a file, or the target of a symlink. It keeps the mode, the owner and the group, because
+// ReplaceSettingsFile atomically replaces a file, or the target of a symlink. It keeps the mode, the owner and the group, because
 // root edits a file that the node's user must read.
-func ReplaceSettings(path string, text []byte) error {
+func ReplaceSettingsFile(path string, text []byte) error {
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
 			first, durableIndex, durableIndex+1, boltlog.ResetAdvice)
 	}
 
-	current, err := l.GetUint64(KeyCurrentTerm)
+	current, err := l.GetUint64(CurrentTermStoreKey)
 	if err != nil && !errors.Is(err, boltlog.ErrKeyNotFound) {
 		return err
 	}

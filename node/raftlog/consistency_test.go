@@ -15,7 +15,7 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	if err := l.StoreLogs(logs); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.SetUint64(KeyCurrentTerm, term); err != nil {
+	if err := l.SetUint64(CurrentTermStoreKey, term); err != nil {
 		t.Fatal(err)
 	}
 	return l
@@ -23,7 +23,7 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 
 // AlignWithSnapshot skips a gap in the indexes in one step. Here the log has the entries 1 to 10, and five more after the
 // snapshot at index 1,000,000. Deleting the gap in batches would delay startup.
-func TestAlignWithSnapshotUsesOneDeletionForLargeGap(t *testing.T) {
+func TestLargeIndexGapIsSkippedInOneTransaction(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
 	l := logAfterInstall(t, term, append(entries(1, 10, 1), entries(index+1, index+5, term)...)...)
@@ -57,7 +57,7 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 
 // AlignWithSnapshot can be interrupted at any point while it deletes entries that conflict with an installed snapshot. If it
 // deleted them oldest first, a crash would leave a gap between the state and the log, and the node would not start.
-func TestAlignWithSnapshotSurvivesCrashes(t *testing.T) {
+func TestAligningLogWithSnapshotSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000
 

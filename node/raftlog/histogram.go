@@ -7,9 +7,9 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// Histogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket is included only in Count
+// DurationHistogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket is included only in Count
 // and Sum.
-type Histogram struct {
+type DurationHistogram struct {
 	Count  uint64
 	Sum    time.Duration
 	Counts map[float64]uint64 // cumulative, by upper bound in seconds
@@ -22,11 +22,11 @@ func newHistogram() prometheus.Histogram {
 }
 
 // readHistogram copies the current values of h.
-func readHistogram(h prometheus.Histogram) Histogram {
+func readHistogram(h prometheus.Histogram) DurationHistogram {
 	var m dto.Metric
 	_ = h.Write(&m) // never fails for a histogram
 
-	r := Histogram{
+	r := DurationHistogram{
 		Count:  m.Histogram.GetSampleCount(),
 		Sum:    time.Duration(m.Histogram.GetSampleSum() * float64(time.Second)),
 		Counts: map[float64]uint64{},

@@ -22,8 +22,8 @@ import (
 // FileName is the name of the log's file in a node's directory.
 const FileName = "raft.db"
 
-// KeyCurrentTerm is the stable-store key under which hashicorp/raft keeps the node's current term.
-var KeyCurrentTerm = []byte("CurrentTerm")
+// CurrentTermStoreKey is the stable-store key under which hashicorp/raft keeps the node's current term.
+var CurrentTermStoreKey = []byte("CurrentTerm")
 
 // File is the storage of a log: the entries, and the values of Raft's stable store. A write that returns nil is durable.
 // *boltlog.File implements it.
@@ -56,12 +56,12 @@ type Log struct {
 	openedAt          time.Time             // base time for writingSince and exclusiveSince
 	broken            atomic.Pointer[error] // the error that every write returns; nil while writes work
 
-	// mu is held for reading whenever the file is used, and for writing while Rewrite replaces the file.
+	// mu is held for reading whenever the file is used, and for writing while RewriteFile replaces the file.
 	mu   rwLock
 	file File
 }
 
-// Open opens the log at path with openFile, which Rewrite also uses for the replacement file. If the log can no longer
+// Open opens the log at path with openFile, which RewriteFile also uses for the replacement file. If the log can no longer
 // be written, onFatalError receives the reason, and the node must stop. That callback must not block.
 func Open(path string, openFile func(path string) (File, error), onFatalError func(error)) (*Log, error) {
 	file, err := openFile(path)
@@ -191,7 +191,7 @@ func (l *Log) DeleteRange(firstIndex, lastIndex uint64) error {
 	if lastIndex >= last {
 		defer l.startTiming(&l.writingSince)() // like an append, it blocks Raft's main goroutine
 		return l.write(func() error {
-			l.noteOverwrite(firstIndex) // a running Rewrite may have copied these entries already
+			l.noteOverwrite(firstIndex) // a running RewriteFile may have copied these entries already
 			return l.file.DeleteRange(firstIndex, lastIndex)
 		})
 	}
@@ -232,12 +232,12 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 	return l.file.GetUint64(key)
 }
 
-// FailWrites makes every later write fail with err. Only the first call has an effect.
-func (l *Log) FailWrites(err error) { l.broken.CompareAndSwap(nil, &err) }
+// RejectFutureWrites makes every later write fail with err. Only the first call has an effect.
+func (l *Log) RejectFutureWrites(err error) { l.broken.CompareAndSwap(nil, &err) }
 
 // stopNode makes every later write fail with writeErr, and stops the node for the given reason.
 func (l *Log) stopNode(writeErr, reason error) {
-	l.FailWrites(writeErr)
+	l.RejectFutureWrites(writeErr)
 	l.fail(reason)
 }
 
@@ -281,7 +281,7 @@ func (l *Log) SizeBytes() int64 { return l.size.retained() }
 // SizeBytesAfterIndex returns the approximate size of the entries after index.
 func (l *Log) SizeBytesAfterIndex(index uint64) int64 { return l.size.after(index) }
 
-// FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only Rewrite reclaims it.
+// FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only RewriteFile reclaims it.
 func (l *Log) FreeBytes() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -295,7 +295,7 @@ func (l *Log) FreeBytes() int64 {
 func (l *Log) CountNewestEntriesThatFit(maxBytes int64) uint64 { return l.size.trailing(maxBytes) }
 
 // WriteLatencies returns the latencies of appends, including fsync.
-func (l *Log) WriteLatencies() Histogram { return readHistogram(l.times) }
+func (l *Log) WriteLatencies() DurationHistogram { return readHistogram(l.times) }
 
 // isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. If only fsync
 // reports the full disk, isFull returns false, because it is unknown which data were lost.

@@ -91,7 +91,7 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 
 // GuardedLog lets Raft delete old entries only up to the state's durable index. An attempt to delete a suffix with applied
 // entries stops the node. The unguarded cases show the damage that these rules prevent.
-func TestDeleteRangeSafetyChecks(t *testing.T) {
+func TestRaftCannotDeleteEntriesThatStateNeeds(t *testing.T) {
 	t.Parallel()
 	const (
 		last    = 2000
@@ -181,7 +181,7 @@ func TestEntriesLeftByFailedWriteAreTruncated(t *testing.T) {
 }
 
 // Only a write or resize that runs out of space is treated as a full disk. A failed sync is not, because data may have been lost.
-func TestIsFullRecognisesDiskFullErrors(t *testing.T) {
+func TestFullDiskIsRecognisedFromError(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		err  error
@@ -229,7 +229,7 @@ func TestRewriteReclaimsFreePages(t *testing.T) {
 	}
 
 	before := s.FreeBytes()
-	if err := s.Rewrite(t.Context()); err != nil {
+	if err := s.RewriteFile(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if after := s.FreeBytes(); before < size || after > size/2 {
@@ -251,7 +251,7 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 		}
 	}
 
-	if err := s.Rewrite(t.Context()); err != nil {
+	if err := s.RewriteFile(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 101 || last != 300 {
@@ -294,7 +294,7 @@ func TestDirectorySyncErrorDuringRewriteIsFatal(t *testing.T) {
 	var fatalErr error
 	s.fail = func(err error) { fatalErr = err }
 	s.syncDir = func(string) error { return syscall.EIO }
-	if err := s.Rewrite(t.Context()); !errors.Is(err, syscall.EIO) {
+	if err := s.RewriteFile(t.Context()); !errors.Is(err, syscall.EIO) {
 		t.Fatalf("Rewrite: got %v, want EIO", err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 4}); err == nil {
@@ -321,7 +321,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(s.path, "in"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Rewrite(t.Context()); err == nil {
+	if err := s.RewriteFile(t.Context()); err == nil {
 		t.Fatal("Rewrite onto a directory: got nil, want an error")
 	}
 	if _, err := os.Stat(s.path + vfsutil.TemporarySuffix); !errors.Is(err, os.ErrNotExist) {
@@ -330,7 +330,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 
 	store(t, s, 4, 5, 1)
 	s.path = path
-	if err := s.Rewrite(t.Context()); err != nil {
+	if err := s.RewriteFile(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 1 || last != 5 {

@@ -83,12 +83,12 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			store(t, s, 280, 305, 2)
 			return nil
 		}},
-		{"term changed", func(t *testing.T, s *GuardedLog) error { return s.Set(KeyCurrentTerm, bigEndian(9)) }},
+		{"term changed", func(t *testing.T, s *GuardedLog) error { return s.Set(CurrentTermStoreKey, bigEndian(9)) }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			s := newLog(t, 300, 300)
-			if err := s.Set(KeyCurrentTerm, bigEndian(7)); err != nil {
+			if err := s.Set(CurrentTermStoreKey, bigEndian(7)); err != nil {
 				t.Fatal(err)
 			}
 
@@ -108,14 +108,14 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			}
 
 			want := termsOf(t, s)
-			term, err := s.GetUint64(KeyCurrentTerm)
+			term, err := s.GetUint64(CurrentTermStoreKey)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if err := s.RunExclusively(func() error { return s.replace(db, path) }); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := s.GetUint64(KeyCurrentTerm); got != term {
+			if got, err := s.GetUint64(CurrentTermStoreKey); got != term {
 				t.Errorf("the term is %d, %v, want %d", got, err, term)
 			}
 			s.mustHaveTerms(t, want)
@@ -124,7 +124,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 }
 
 // Entries are appended, overwritten and deleted while the log's file is rewritten, again and again.
-func TestRewriteWithConcurrentWriter(t *testing.T) {
+func TestRewriteDoesNotLoseConcurrentWrites(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 500, 1<<40) // 500 entries; the huge durable index lets any prefix be deleted
 	want := termsOf(t, s)
@@ -171,7 +171,7 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 	})
 
 	for range 4 {
-		if err := s.Rewrite(t.Context()); err != nil {
+		if err := s.RewriteFile(t.Context()); err != nil {
 			t.Error(err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained() returns the total, and
 // trailing(limit) returns how many of the newest entries fit into the limit.
-func TestRaftLogSizeEstimate(t *testing.T) {
+func TestSizeEstimateTracksStoredBytes(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
 	s.start(0, 0, 0) // an empty log

@@ -177,7 +177,7 @@ func withBadSignature(command state.Command) state.Command {
 	return command
 }
 
-func keySource(key jws.PrivateKey) KeySource {
+func keySource(key jws.PrivateKey) TrustedKeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		return []ed25519.PublicKey{key.Public().Ed25519()}, nil
 	}
@@ -197,7 +197,7 @@ func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixt
 
 	f := c.newRestore(c.t, files)
 	f.KeyFiles = nil
-	f.Trust = TrustConfig{Keys: []KeySource{keySource(key)}, HasKey: true}
+	f.Trust = TrustConfig{Keys: []TrustedKeySource{keySource(key)}, HasKey: true}
 	return f
 }
 

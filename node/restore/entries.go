@@ -51,7 +51,7 @@ func (e *fileEntry) needsCheckpoint() bool {
 
 // entryQueue batches the entries that have been read, and applies them to the restored state.
 type entryQueue struct {
-	store *fsm.RestoreDraft
+	store *fsm.RestoringState
 	trust TrustConfig
 	now   time.Time
 
@@ -153,7 +153,7 @@ func (q *entryQueue) dropTape() error {
 	return err
 }
 
-func applyEntries(store *fsm.RestoreDraft, entries []state.Entry) ([][]state.Result, error) {
+func applyEntries(store *fsm.RestoringState, entries []state.Entry) ([][]state.Result, error) {
 	if err := store.DiskError(); err != nil {
 		return nil, diskError(err)
 	}

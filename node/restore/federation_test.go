@@ -61,7 +61,7 @@ func (f *federation) proveAbroad(id registry.ID) *proof.Bundle {
 	f.abroad.now = max(f.abroad.now, f.now-2000)
 	f.abroad.publish()
 	f.now = max(f.now, f.abroad.now)
-	bundle, err := f.abroad.store.Log().Bundle(f.t.Context(), id, proof.Query{}, func() error { return nil })
+	bundle, err := f.abroad.store.Log().BuildBundle(f.t.Context(), id, proof.Query{}, func() error { return nil })
 	check(f.t, err)
 	return bundle
 }

@@ -176,7 +176,7 @@ type restoreFixture struct {
 	Restore
 	paths []string
 	said  string
-	store *fsm.RestoreDraft // the state from the last attempt
+	store *fsm.RestoringState // the state from the last attempt
 }
 
 func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
@@ -195,8 +195,8 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 		return nil
 	}
 
-	f.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoreDraft, archive.Header) error) (archive.Header, error) {
-		store, err := fsm.OpenRestoreDraft("/state", h.stateOptions())
+	f.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoringState, archive.Header) error) (archive.Header, error) {
+		store, err := fsm.OpenRestoringState("/state", h.stateOptions())
 		check(t, err)
 		t.Cleanup(func() { check(t, store.Close()) })
 		f.store = store

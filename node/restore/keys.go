@@ -16,13 +16,13 @@ import (
 // This file decides which checkpoint keys a restore trusts. Keys are compared without their log's origin, because a registry
 // keeps its key across a restore, although the origin changes.
 
-// KeySource returns the checkpoint keys that the operator trusts for the restored state. The state is unverified, so a KeySource
+// TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. The state is unverified, so a TrustedKeySource
 // must not trust its contents.
-type KeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
+type TrustedKeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
-// KeySourceFromLogKeys returns a KeySource that filters the given note verifier keys, and keeps those for a log of the restored
+// KeySourceFromLogKeys returns a TrustedKeySource that filters the given note verifier keys, and keeps those for a log of the restored
 // country.
-func KeySourceFromLogKeys(keys []string) KeySource {
+func KeySourceFromLogKeys(keys []string) TrustedKeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
 		for _, key := range keys {
 			origin, _, _ := strings.Cut(key, "+")
@@ -34,10 +34,10 @@ func KeySourceFromLogKeys(keys []string) KeySource {
 	}
 }
 
-// KeySourceFromPolicy returns a KeySource for the checkpoint keys in the registry's first policy. It also includes the keys of
+// KeySourceFromPolicy returns a TrustedKeySource for the checkpoint keys in the registry's first policy. It also includes the keys of
 // each restored policy that a chain of valid signatures links to the first. The chain stops at a new operator's policy, which
 // only the root zone can authenticate.
-func KeySourceFromPolicy(firstPolicy *registry.Policy) KeySource {
+func KeySourceFromPolicy(firstPolicy *registry.Policy) TrustedKeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys := slices.Clone(firstPolicy.Checkpoint)
 		for policy := firstPolicy; policy.Version < restored.Policy().Version; {
@@ -66,10 +66,10 @@ func publicKeyOf(verifier string) ed25519.PublicKey {
 	return raw[1:] // drop the algorithm byte
 }
 
-// keyring queries each KeySource at most once, and only until it finds the key. So a restore with the node's own key needs no
+// keyring queries each TrustedKeySource at most once, and only until it finds the key. So a restore with the node's own key needs no
 // network.
 type keyring struct {
-	unasked []KeySource
+	unasked []TrustedKeySource
 	keys    []ed25519.PublicKey
 	err     error // joined errors of the failed sources
 }

@@ -117,7 +117,7 @@ func (o *omitter) diverge(index uint64) error {
 	}
 
 	// The shared history includes the last checkpoint, even if its seal is in this entry, before the omitted command.
-	position := max(o.store.NextPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
+	position := max(o.store.NextLogPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
 	o.store.SharedPrefix = &fsm.HistoryPrefix{Position: position, Index: index - 1}
 	return nil
 }

@@ -42,7 +42,7 @@ func TestRestoreOmitsOnlyUnverifiableWrites(t *testing.T) {
 }
 
 // A busy leader puts a seal and client writes into the same Raft entry. Only the unproved commands after the seal are omitted.
-func TestRestoreSplitsRaftEntryAtSeal(t *testing.T) {
+func TestRestoreOmitsRestOfRaftEntryAfterSeal(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
 		c.add(c.zone(), seal(), c.zone())
@@ -52,7 +52,7 @@ func TestRestoreSplitsRaftEntryAtSeal(t *testing.T) {
 	f := c.restoreWith(c.logKey)
 	done, err := f.Run(t.Context())
 	size := uint64(c.store.Log().CurrentPublication().Size)
-	if err != nil || !done.Proved || done.OmittedWrites != 1 || f.store.NextPosition() != size || f.store.SharedPrefix.Position != size ||
+	if err != nil || !done.Proved || done.OmittedWrites != 1 || f.store.NextLogPosition() != size || f.store.SharedPrefix.Position != size ||
 		uint64(f.store.Log().CurrentPublication().Size) != size {
 		t.Errorf("got %+v, %v; want the %d entries of the last checkpoint", done, err, size)
 	}
@@ -175,7 +175,7 @@ func (h *outageHistory) lost() []modelWrite {
 }
 
 // voter returns one voter's restore, from change files that are split at random entries.
-func (h *outageHistory) voter(keys ...KeySource) *restoreFixture {
+func (h *outageHistory) voter(keys ...TrustedKeySource) *restoreFixture {
 	ends := []uint64{h.random.Uint64N(h.end()), h.random.Uint64N(h.end()), h.random.Uint64N(h.end())}
 	slices.Sort(ends)
 	f := h.restoreWith(h.logKey, ends...)

@@ -24,7 +24,7 @@ var errUnknownKey = errors.New("the last checkpoint is signed by a key that this
 
 // TrustConfig configures how a restore authenticates its files.
 type TrustConfig struct {
-	Keys []KeySource
+	Keys []TrustedKeySource
 
 	// HasKey means that the operator has named a checkpoint key or a trust file, so the files must have a checkpoint.
 	HasKey bool

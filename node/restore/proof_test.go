@@ -36,8 +36,8 @@ func TestRestoreRejectsUnknownCheckpointKey(t *testing.T) {
 		trust          TrustConfig
 		passes, proved bool
 	}{
-		"another country's log":         {TrustConfig{Keys: []KeySource{KeySourceFromLogKeys([]string{otherCountry})}, HasKey: true}, false, false},
-		"the key under another epoch":   {TrustConfig{Keys: []KeySource{KeySourceFromLogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
+		"another country's log":         {TrustConfig{Keys: []TrustedKeySource{KeySourceFromLogKeys([]string{otherCountry})}, HasKey: true}, false, false},
+		"the key under another epoch":   {TrustConfig{Keys: []TrustedKeySource{KeySourceFromLogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
 		"no key":                        {TrustConfig{}, false, false},
 		"--unverified":                  {TrustConfig{Unverified: true}, true, false},
 		"a test restore without a key":  {TrustConfig{IsTestRestore: true}, true, false},
@@ -87,7 +87,7 @@ func TestPolicyKeysAreTrustedOnlyThroughSignatureChain(t *testing.T) {
 		c.publish()
 
 		f := c.restoreWith(testkit.Key())
-		f.Trust.Keys = []KeySource{KeySourceFromPolicy(first)}
+		f.Trust.Keys = []TrustedKeySource{KeySourceFromPolicy(first)}
 		if _, err := f.Run(t.Context()); (err == nil) != trusted || c.store.Policy().Version != 3 {
 			t.Errorf("signed by %s: got %v at policy %d, want trusted: %t", name, err, c.store.Policy().Version, trusted)
 		}
@@ -155,7 +155,7 @@ func TestRestoreAcceptsBadSignatureIfCheckpointCoversIt(t *testing.T) {
 	c.expectState(t, c.restoreWith(c.logKey), c.end())
 }
 
-func TestErrorForBadChangeFileSuggestsEarlierRestoreTime(t *testing.T) {
+func TestRestoreSuggestsEarlierTimeIfChangeFileIsBad(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	good := c.add(c.operation(nil))
 	c.now -= 5000
@@ -164,7 +164,7 @@ func TestErrorForBadChangeFileSuggestsEarlierRestoreTime(t *testing.T) {
 	c.add(c.operation(nil))
 
 	f := c.newRestore(t, fmt.Sprintf("0-4 4-%d %[1]d-%d:wrong-hash", good, c.end()))
-	f.Trust.Keys = []KeySource{keySource(c.logKey)}
+	f.Trust.Keys = []TrustedKeySource{keySource(c.logKey)}
 	f.followUntil(t, expectRefusal(t, f, "does not continue this backup", "--until"))
 	c.expectState(t, f, good)
 }

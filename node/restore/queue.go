@@ -12,13 +12,13 @@ import (
 // backupQueue holds the backups that a restore has not tried yet. Its methods return an error when no option is left.
 type backupQueue struct {
 	env       backups.Env
-	plan      backups.Plan
+	plan      backups.RestorePlan
 	waiting   []backups.Backup // best first; never empty
 	postponed map[string]bool  // keyed by path; see backups.IsAbandonedRead
 	firstErr  error
 }
 
-func newBackupQueue(env backups.Env, plan backups.Plan) *backupQueue {
+func newBackupQueue(env backups.Env, plan backups.RestorePlan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
@@ -41,7 +41,7 @@ func (q *backupQueue) substitutes() []backups.Backup {
 	if highest == 0 { // backups from earlier releases have no index, so their writes cannot be compared
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(q.waiting[1:]), func(b backups.Backup) bool { return q.plan.ReachableIndex(b) < highest })
+	return slices.DeleteFunc(slices.Clone(q.waiting[1:]), func(b backups.Backup) bool { return q.plan.RaftIndexAfterReplay(b) < highest })
 }
 
 // skipHead advances to the next older backup, and reports whether there is one.
@@ -84,7 +84,7 @@ func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	if bad, found := errors.AsType[*fileError](failure); found && !errors.Is(failure, registry.Unavailable) {
 		without := q.plan
 		without.Changes = slices.DeleteFunc(slices.Clone(without.Changes), func(f backups.ChangeFile) bool { return f.Path() == bad.Path })
-		if without.ReachableIndex(head) == q.plan.ReachableIndex(head) {
+		if without.RaftIndexAfterReplay(head) == q.plan.RaftIndexAfterReplay(head) {
 			q.env.Say("WARNING: beginning anew with other change files in place of %v", bad)
 			q.plan = without
 			return nil

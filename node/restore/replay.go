@@ -52,14 +52,14 @@ func (e *fileError) Unwrap() error { return e.Err }
 // run applies the changes that follow a backup to the backup's state. It keeps only the file names and a few entries in memory.
 // After an error, the state must be discarded. If changes are lost, the error states the latest time that a restore can reach.
 func (r *replayer) run(ctx context.Context) error {
-	r.index, _ = r.store.Applied()
+	r.index, _ = r.store.AppliedIndexAndTerm()
 	r.latest = r.store.LastEntryTime()
 	if r.isTooLate(r.latest) {
 		return fmt.Errorf("the backup has entries up to %s, which is after --until: %w", wire.Time(r.latest), errTooLate)
 	}
 
 	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
-	defer func() { _ = r.entries.dropTape() }() // RestoreDraft.Close reports any failure to clean up
+	defer func() { _ = r.entries.dropTape() }() // RestoringState.Close reports any failure to clean up
 
 	checkpoint, err := r.store.Log().LatestCheckpoint()
 	if err != nil {
@@ -70,7 +70,7 @@ func (r *replayer) run(ctx context.Context) error {
 	}
 
 	err = r.replay(ctx)
-	r.result.Index, _ = r.store.Applied()
+	r.result.Index, _ = r.store.AppliedIndexAndTerm()
 	r.result.Files = r.entries.files
 	r.result.LastWrite = wire.Time(r.entries.lastTime)
 	if err != nil {
@@ -146,7 +146,7 @@ func partitionByTimeline(all []backups.ChangeFile, timelines state.Timelines, cr
 type replayer struct {
 	restore *Restore
 	files   []backups.ChangeFile // files from different nodes may overlap
-	store   *fsm.RestoreDraft
+	store   *fsm.RestoringState
 	result  *Result
 
 	foreign  []backups.ChangeFile // files of unknown timelines; see partitionByTimeline

@@ -27,7 +27,7 @@ type Restore struct {
 
 	// Unpack installs a backup, and returns the header of the final state. It calls the prepare callback on the unpacked state,
 	// and leaves nothing behind if the unpacking or the callback fails.
-	Unpack func(backup *backups.Reader, prepare func(*fsm.RestoreDraft, archive.Header) error) (archive.Header, error)
+	Unpack func(backup *backups.Reader, prepare func(*fsm.RestoringState, archive.Header) error) (archive.Header, error)
 
 	// Progress reports how many change files have been applied, and what fraction of the Raft entries has been replayed.
 	Progress func(done int, share float64)
@@ -44,7 +44,7 @@ func (r *Restore) Run(ctx context.Context) (Result, error) {
 // install unpacks a backup, calls changesFor with the unpacked state, and replays the change files that it returns.
 func (r *Restore) install(ctx context.Context, in *backups.Reader,
 	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done Result, err error) {
-	done.State, err = r.Unpack(in, func(st *fsm.RestoreDraft, h archive.Header) error {
+	done.State, err = r.Unpack(in, func(st *fsm.RestoringState, h archive.Header) error {
 		done.Backup = h
 		files, err := changesFor(st.Store, h)
 		if err != nil {
@@ -59,13 +59,13 @@ func (r *Restore) install(ctx context.Context, in *backups.Reader,
 }
 
 // plan chooses the files to restore. A restore, a test restore and PrintPlan all use it.
-func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
+func (r *Restore) plan(ctx context.Context) (backups.RestorePlan, error) {
 	plan, err := r.PlanRestore(ctx, backups.RegistrySeriesName(r.Country, ""), r.Changes...)
 	if err != nil {
 		return plan, err
 	}
 
-	if err := r.ReadKeys(); err != nil {
+	if err := r.LoadDecryptionKeys(); err != nil {
 		return plan, err
 	}
 	if err := r.rankStaleBackups(ctx, &plan); err != nil {
@@ -87,7 +87,7 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 // rankStaleBackups sorts the recent stale backups in among the other backups. A backup is stale if its node could not confirm
 // that it was up to date. Such a node may have been far behind, or it may have been the last survivor, with more entries than any
 // other node. A stale backup's file name has no Raft index, so rankStaleBackups reads the index from the header.
-func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) error {
+func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.RestorePlan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
 		if b.Index > 0 || best.Index > 0 && b.Time.Before(best.Time) {
@@ -157,7 +157,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 		r.Say("the restore will check that this timeline continues the earlier one, %s", t)
 	}
 
-	if reach := plan.ReachableIndex(chosen); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(r.Until) {
+	if reach := plan.RaftIndexAfterReplay(chosen); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(r.Until) {
 		return fmt.Errorf("the change files have a gap after Raft entry %d, and the timeline goes on to entry %d: "+
 			"add another node's directory with --changes", reach, plan.Timeline.Index)
 	}
@@ -165,7 +165,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 }
 
 // tryKeysOnChanges returns an error if a restore from b needs a change file that the keys cannot decrypt.
-func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b backups.Backup) error {
+func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.RestorePlan, b backups.Backup) error {
 	noCost := func(backups.ChangeFile) int { return 0 }
 	steps := backups.PlanReplay(b.Index, plan.Changes, noCost)
 	for len(steps) > 0 {
@@ -238,7 +238,7 @@ func isFaultOfBackup(err error) bool {
 	return badArchive || errors.Is(err, backups.ErrDamaged) || errors.Is(err, backups.ErrNotEncrypted) || backups.IsAccessError(err)
 }
 
-func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backups.Backup) (Result, error) {
+func (r *Restore) restoreBackup(ctx context.Context, plan backups.RestorePlan, b backups.Backup) (Result, error) {
 	outline := plan.Summarise(r.Env, b, r.Until)
 	outline.RecoveryPoint = time.Time{} // show the recovery point only once it is verified
 	if err := r.Print(outline); err != nil {

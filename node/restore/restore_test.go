@@ -11,7 +11,7 @@ import (
 )
 
 // A restore works around overlapping and bad files. See history.write for the file notation.
-func TestChangeFileSelection(t *testing.T) {
+func TestRestoreToleratesOverlappingAndDamagedFiles(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files, further string // files in the destination, and in a second directory

@@ -23,7 +23,7 @@ var maxIdleTapeBytes = 64 << 20
 // entries applied since. The entries are kept on disk, because a registry can go for days without a checkpoint. Rereading them
 // from the change files would be unsafe: those files may have been replaced since they were verified.
 type tape struct {
-	store   *fsm.RestoreDraft
+	store   *fsm.RestoringState
 	file    vfs.File
 	buffer  *bufio.Writer
 	encoder *gob.Encoder
@@ -46,7 +46,7 @@ func outcomeOf(r state.Result) outcome {
 	return outcome{Changed: r.Err == nil && !r.Duplicate || r.MorePages, Partial: r.MorePages, Record: r.ID}
 }
 
-func startTape(store *fsm.RestoreDraft) (*tape, error) {
+func startTape(store *fsm.RestoringState) (*tape, error) {
 	file, err := store.SetSavepoint()
 	if err != nil {
 		return nil, err

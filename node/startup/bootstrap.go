@@ -22,10 +22,10 @@ import (
 // or the leader of an existing cluster admits the node as a non-voter. To find out which case applies, the node sends each peer a
 // hello, a call that returns the peer's status. HelloReply.HasRun shows whether the peer belongs to a cluster that has run.
 
-// PollInterval is the longest interval at which a waiting node polls its peers. A node without data polls at least every
+// PeerPollInterval is the longest interval at which a waiting node polls its peers. A node without data polls at least every
 // quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
 // and that leader would demote it to a non-voter.
-const PollInterval = 300 * time.Millisecond
+const PeerPollInterval = 300 * time.Millisecond
 
 // bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
 // part in Raft at once (PreparedNode.MayParticipate).
@@ -98,7 +98,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 		}
 
 		b.reportWait(waitingFor)
-		if !timeutil.Sleep(ctx, min(PollInterval, b.cfg.HeartbeatTimeout/4)) {
+		if !timeutil.Sleep(ctx, min(PeerPollInterval, b.cfg.HeartbeatTimeout/4)) {
 			return ctx.Err()
 		}
 	}
@@ -161,14 +161,14 @@ func (b *startup) storeAdmission(admission AdmitReply) error {
 
 // raiseTerm stores term as the node's Raft term, unless the stored one is higher. Raft must not be running.
 func (d *NodeStorage) raiseTerm(term uint64) error {
-	stored, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
+	stored, err := d.Log.GetUint64(raftlog.CurrentTermStoreKey)
 	if err != nil && !notFound(err) {
 		return err
 	}
 	if stored >= term {
 		return nil
 	}
-	return d.Log.SetUint64(raftlog.KeyCurrentTerm, term)
+	return d.Log.SetUint64(raftlog.CurrentTermStoreKey, term)
 }
 
 // findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
@@ -279,16 +279,16 @@ func (b *startup) lostMajority(replies []PollResult) (names []string) {
 // it, and it loses its data while they are down. Raft assumes that entries with the same index and term are equal, so the two
 // clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
-	index, _ := st.Applied()
+	index, _ := st.AppliedIndexAndTerm()
 	last, err := log.LastIndex()
 	if err != nil || index > 0 || last > 0 {
 		return err
 	}
 
-	if term, err := log.GetUint64(raftlog.KeyCurrentTerm); err == nil && term > 1 {
+	if term, err := log.GetUint64(raftlog.CurrentTermStoreKey); err == nil && term > 1 {
 		return nil // the node has voted in an existing cluster
 	}
-	if err := log.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil {
+	if err := log.SetUint64(raftlog.CurrentTermStoreKey, 1); err != nil {
 		return err
 	}
 
@@ -304,7 +304,7 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	}
 	// Write the high term after the log entry. In the opposite order, a crash between the two writes would make the next start
 	// skip the bootstrap, because of the check for term > 1 above.
-	return log.SetUint64(raftlog.KeyCurrentTerm, distantTerm(1))
+	return log.SetUint64(raftlog.CurrentTermStoreKey, distantTerm(1))
 }
 
 // requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.

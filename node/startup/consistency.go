@@ -17,15 +17,15 @@ func (d *NodeStorage) checkLogMatchesState() error {
 	if err != nil {
 		return err
 	}
-	_, term := d.State.Applied()
+	_, term := d.State.AppliedIndexAndTerm()
 	return d.Log.CheckMatchesState(durable, term)
 }
 
 // alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
 // run before anything else uses the log or the state.
 func (d *NodeStorage) alignLogWithSnapshot() error {
-	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledIndexAndTerm()
-	index, term := d.State.Applied()
+	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledSnapshotIndexAndTerm()
+	index, term := d.State.AppliedIndexAndTerm()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
 		return nil // the state is not from a snapshot or backup, or has applied entries since
 	}

@@ -65,7 +65,7 @@ func (d *NodeStorage) load() error {
 
 // empty reports whether both the log and the state are empty.
 func (d *NodeStorage) empty() (bool, error) {
-	index, _ := d.State.Applied()
+	index, _ := d.State.AppliedIndexAndTerm()
 	last, err := d.Log.LastIndex()
 	return index == 0 && last == 0, err
 }
@@ -73,7 +73,7 @@ func (d *NodeStorage) empty() (bool, error) {
 // HasEntriesAfterBootstrap reports whether this node holds any entry after the bootstrap entry. If so, its cluster has already
 // been in operation.
 func (d *NodeStorage) HasEntriesAfterBootstrap() (bool, error) {
-	index, _ := d.State.Applied()
+	index, _ := d.State.AppliedIndexAndTerm()
 	last, err := d.Log.LastIndex()
 	return max(index, last) > bootstrapIndex, err
 }
@@ -81,9 +81,9 @@ func (d *NodeStorage) HasEntriesAfterBootstrap() (bool, error) {
 // bootstrapIndex is the index of the bootstrap entry, the first configuration of a cluster.
 const bootstrapIndex = 1
 
-// LastEntry returns index and term of the last entry that this node holds, in its log or in its state.
-func (d *NodeStorage) LastEntry() (index, term uint64) {
-	index, term = d.State.Applied()
+// LastIndexAndTerm returns index and term of the last entry that this node holds, in its log or in its state.
+func (d *NodeStorage) LastIndexAndTerm() (index, term uint64) {
+	index, term = d.State.AppliedIndexAndTerm()
 	last, err := d.Log.LastIndex()
 	if err != nil || last <= index {
 		return index, term
@@ -99,7 +99,7 @@ func (d *NodeStorage) LastEntry() (index, term uint64) {
 // CommittedMembers returns the members in the newest committed Raft configuration, which the state stores, and the index of that
 // configuration's entry.
 func (d *NodeStorage) CommittedMembers() ([]raft.Server, uint64) {
-	data, index := d.State.Configuration()
+	data, index := d.State.RaftConfiguration()
 	if len(data) == 0 {
 		return nil, 0
 	}
@@ -133,7 +133,7 @@ func (d *NodeStorage) IsRemovedInLocalConfig() bool {
 func (d *NodeStorage) configurations() ([]raft.Configuration, error) {
 	all := []raft.Configuration{d.Members()}
 
-	applied, _ := d.State.Applied()
+	applied, _ := d.State.AppliedIndexAndTerm()
 	first, err := d.Log.FirstIndex()
 	if err != nil {
 		return nil, err

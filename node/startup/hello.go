@@ -69,7 +69,7 @@ func (o *Peers) BuildHelloReply(peerName string) (HelloReply, error) {
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
 	if restored != nil {
-		answer.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
+		answer.Term, _ = o.data.Log.GetUint64(raftlog.CurrentTermStoreKey) // 0 means unknown
 	}
 	if answer.HasRun {
 		answer.Voters = o.voters()

@@ -110,14 +110,14 @@ func (r *HighWaterMarks) Save() {
 
 // OwnHighWaterMark returns this node's current high-water mark.
 func (d *NodeStorage) OwnHighWaterMark() HighWaterMark {
-	index, term := d.State.Applied()
+	index, term := d.State.AppliedIndexAndTerm()
 	return HighWaterMark{Generation: d.own.Generation, Index: index, Term: term}
 }
 
 // CoversHighWaterMark reports whether this node's data still include the high-water mark that a peer has recorded for it. Entries
 // in the Raft log qualify even if they are not applied yet.
 func (d *NodeStorage) CoversHighWaterMark(known HighWaterMark) bool {
-	switch index, _ := d.State.Applied(); {
+	switch index, _ := d.State.AppliedIndexAndTerm(); {
 	case d.own.Generation != known.Generation:
 		return d.own.Generation > known.Generation // only data of an older generation were rolled back
 	case known.Index <= index:

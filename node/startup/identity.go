@@ -79,7 +79,7 @@ func (d *NodeStorage) setIdentityIfMissing() error {
 		return err
 	}
 
-	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
+	term, err := d.Log.GetUint64(raftlog.CurrentTermStoreKey)
 	if err != nil && !notFound(err) {
 		return err
 	}

@@ -25,7 +25,7 @@ func (b *startup) awaitOperator(ctx context.Context) error {
 	}
 
 	for !b.mayFound() {
-		if !timeutil.Sleep(ctx, PollInterval) {
+		if !timeutil.Sleep(ctx, PeerPollInterval) {
 			return ctx.Err()
 		}
 	}

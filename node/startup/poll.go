@@ -16,7 +16,7 @@ import (
 
 // CallTimeout is the timeout of one call to another node. Each node gets its own timeout, so that a machine that
 // is down does not use up the time for the others.
-const CallTimeout = 10 * PollInterval
+const CallTimeout = 10 * PeerPollInterval
 
 // PollResult is the result of polling one other node.
 type PollResult struct {
@@ -38,7 +38,7 @@ func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, clusterHasRun bool) P
 
 	request := HelloRequest{HasRun: clusterHasRun, Address: o.cfg.Address, ProcessID: o.ProcessID}
 	if clusterHasRun {
-		request.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
+		request.Term, _ = o.data.Log.GetUint64(raftlog.CurrentTermStoreKey) // 0 means unknown
 	}
 
 	answer := PollResult{Peer: p}

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Recovery describes the outcome of Recover.
-type Recovery struct {
+// RecoveryResult describes the outcome of Recover.
+type RecoveryResult struct {
 	LastIndex uint64   // index of the last log entry that the node keeps
 	Dropped   []string // names of the members that were dropped from the cluster
 }
@@ -30,36 +30,36 @@ type RecoverOptions struct {
 
 // Recover makes this stopped node the only member of its cluster, by appending a new configuration to its Raft log.
 // Unless o.Force is set, it first checks that the majority is lost. It implements cluster.Recover, which validates cfg.
-func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOptions) (Recovery, error) {
+func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOptions) (RecoveryResult, error) {
 	st, err := stateDir.Open(state.Options{})
 	if err != nil {
-		return Recovery{}, err
+		return RecoveryResult{}, err
 	}
 	defer st.Close()
 
 	ignoreFailure := func(error) {} // there is no running cluster to stop
 	d, err := OpenNodeStorage(cfg, st, stateDir, ignoreFailure)
 	if err != nil {
-		return Recovery{}, err
+		return RecoveryResult{}, err
 	}
 	defer func() { _ = d.Log.Close() }()
 
 	if err := d.checkRecoverable(); err != nil {
-		return Recovery{}, err
+		return RecoveryResult{}, err
 	}
 	if !o.Force {
 		const noProcess = 0 // only a running node identifies its process to the peers
 		if err := newStartup(ctx, cfg, d, noProcess).checkMajorityLost(ctx); err != nil {
-			return Recovery{}, err
+			return RecoveryResult{}, err
 		}
 	}
 	if o.Check != nil {
 		survivor, err := d.survivor()
 		if err != nil {
-			return Recovery{}, err
+			return RecoveryResult{}, err
 		}
 		if err := o.Check(survivor); err != nil {
-			return Recovery{}, err
+			return RecoveryResult{}, err
 		}
 	}
 	return d.becomeOnlyMember(cfg)
@@ -90,10 +90,10 @@ func (d *NodeStorage) checkRecoverable() error {
 }
 
 // becomeOnlyMember appends a Raft configuration in which this node is the only member.
-func (d *NodeStorage) becomeOnlyMember(cfg Config) (Recovery, error) {
+func (d *NodeStorage) becomeOnlyMember(cfg Config) (RecoveryResult, error) {
 	members, err := d.newestConfiguration()
 	if err != nil {
-		return Recovery{}, err
+		return RecoveryResult{}, err
 	}
 
 	address := cfg.Address
@@ -103,11 +103,11 @@ func (d *NodeStorage) becomeOnlyMember(cfg Config) (Recovery, error) {
 
 	// If the data were just restored from a backup, the node must not wait for the other restored members.
 	if err := d.startRestoredAlone(); err != nil {
-		return Recovery{}, err
+		return RecoveryResult{}, err
 	}
 
-	var r Recovery
-	r.LastIndex, _ = d.LastEntry()
+	var r RecoveryResult
+	r.LastIndex, _ = d.LastIndexAndTerm()
 	for _, s := range members.Servers {
 		if s.ID != raft.ServerID(cfg.Name) {
 			r.Dropped = append(r.Dropped, string(s.ID))

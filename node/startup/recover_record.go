@@ -54,8 +54,8 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 		return err
 	}
 
-	r := RecoveryRecord{Index: index, Term: term, Position: d.State.NextPosition()}
-	r.Applied, _ = d.State.Applied()
+	r := RecoveryRecord{Index: index, Term: term, Position: d.State.NextLogPosition()}
+	r.Applied, _ = d.State.AppliedIndexAndTerm()
 	if earlier != nil {
 		r.FormerMembers = earlier.FormerMembers
 
@@ -111,8 +111,8 @@ func (d *NodeStorage) saveRecoveryRecord(r RecoveryRecord) error {
 
 // appendConfiguration records the former members, and then appends conf to the Raft log, in a term that no other node has used.
 func (d *NodeStorage) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer) error {
-	last, lastTerm := d.LastEntry()
-	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
+	last, lastTerm := d.LastIndexAndTerm()
+	term, err := d.Log.GetUint64(raftlog.CurrentTermStoreKey)
 	if err != nil && !notFound(err) {
 		return err
 	}
@@ -124,7 +124,7 @@ func (d *NodeStorage) appendConfiguration(conf raft.Configuration, known []peerr
 	if err := d.setIdentity(term); err != nil {
 		return err
 	}
-	if err := d.Log.SetUint64(raftlog.KeyCurrentTerm, term); err != nil {
+	if err := d.Log.SetUint64(raftlog.CurrentTermStoreKey, term); err != nil {
 		return err
 	}
 
@@ -149,8 +149,8 @@ func distantTerm(last uint64) uint64 {
 // restore or recovery since the current timeline began.
 func (d *NodeStorage) DivergencePoint() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Current().StartIndex
-	position = d.State.NextPosition()
-	index, _ = d.State.Applied()
+	position = d.State.NextLogPosition()
+	index, _ = d.State.AppliedIndexAndTerm()
 
 	restored, err := d.restoreRecord()
 	if err != nil {

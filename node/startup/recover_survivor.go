@@ -32,7 +32,7 @@ func (d *NodeStorage) survivor() (SurvivorInfo, error) {
 	}
 
 	s := SurvivorInfo{Timelines: d.State.Timelines(), Voter: slices.Contains(VoterNames(members), d.node)}
-	s.Index, s.Term = d.LastEntry()
+	s.Index, s.Term = d.LastIndexAndTerm()
 	if policy := d.State.Policy(); policy != nil {
 		s.Country = policy.Country
 	}
@@ -46,8 +46,8 @@ func (d *NodeStorage) hasCheckpoint() (bool, error) {
 		return true, nil
 	}
 
-	applied, _ := d.State.Applied()
-	last, _ := d.LastEntry()
+	applied, _ := d.State.AppliedIndexAndTerm()
+	last, _ := d.LastIndexAndTerm()
 	for i := applied + 1; i <= last; i++ {
 		var entry raft.Log
 		if err := d.Log.GetLog(i, &entry); err != nil {

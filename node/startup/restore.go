@@ -56,7 +56,7 @@ func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reade
 	}
 	var shared *fsm.HistoryPrefix
 	if prepare := o.Prepare; prepare != nil {
-		o.Prepare = func(draft *fsm.RestoreDraft, h archive.Header) error {
+		o.Prepare = func(draft *fsm.RestoringState, h archive.Header) error {
 			err := prepare(draft, h)
 			shared = draft.SharedPrefix
 			return err
@@ -64,7 +64,7 @@ func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reade
 	}
 
 	configuration := raft.EncodeConfiguration(configurationOf(voters))
-	h, installed, err := stateDir.Restore(ctx, backupArchive, configuration, o)
+	h, installed, err := stateDir.RestoreBackup(ctx, backupArchive, configuration, o)
 	if err == nil {
 		err = createRestoredLog(cfg, h, shared)
 	}
@@ -97,7 +97,7 @@ func HasNeverJoinedCluster(cfg Config, dir string) bool {
 	if last, err := log.LastIndex(); err != nil || last > 0 {
 		return false
 	}
-	if _, err := log.GetUint64(raftlog.KeyCurrentTerm); !notFound(err) {
+	if _, err := log.GetUint64(raftlog.CurrentTermStoreKey); !notFound(err) {
 		return false
 	}
 
@@ -111,7 +111,7 @@ func HasNeverJoinedCluster(cfg Config, dir string) bool {
 	}
 	defer st.Close()
 
-	applied, _ := st.Applied()
+	applied, _ := st.AppliedIndexAndTerm()
 	return applied == 0
 }
 
@@ -119,8 +119,8 @@ func HasNeverJoinedCluster(cfg Config, dir string) bool {
 // interrupted, and the data beside it are incomplete.
 const RestoreMarkerFile = "restoring"
 
-// RestoreInterrupted reports whether a restore into dir was begun and did not complete.
-func RestoreInterrupted(dir string) bool {
+// WasRestoreInterrupted reports whether a restore into dir was begun and did not complete.
+func WasRestoreInterrupted(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, RestoreMarkerFile))
 	return err == nil
 }
@@ -128,14 +128,14 @@ func RestoreInterrupted(dir string) bool {
 // clearInterrupted removes the remains of an interrupted restore. A restore starts only in an empty directory, so no
 // other data can be lost.
 func clearInterrupted(cfg Config, dir string) error {
-	if !RestoreInterrupted(dir) {
+	if !WasRestoreInterrupted(dir) {
 		return nil
 	}
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
 // createRestoredLog creates an empty Raft log that records the restore. The last argument comes from
-// fsm.RestoreDraft.SharedPrefix.
+// fsm.RestoringState.SharedPrefix.
 func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
@@ -168,7 +168,7 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared 
 	}
 
 	// Write the term last. A node refuses to start if its Raft log has no term, so a half-written log is never used.
-	return db.SetUint64(raftlog.KeyCurrentTerm, term)
+	return db.SetUint64(raftlog.CurrentTermStoreKey, term)
 }
 
 // confirmClock records that this machine's clock is correct. A node refuses writes if its clock is far ahead of the

@@ -37,7 +37,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 		}
 
 		b.reportWait(waitingFor)
-		if !timeutil.Sleep(ctx, PollInterval) {
+		if !timeutil.Sleep(ctx, PeerPollInterval) {
 			return ctx.Err()
 		}
 	}

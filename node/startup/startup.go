@@ -56,10 +56,10 @@ type PreparedNode struct {
 	MayParticipate bool
 }
 
-// Prepare gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one. Prepare
+// PrepareNode gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one. Prepare
 // waits as long as that takes, and reports to cfg.OnWait what it is waiting for. Cancelling ctx ends the wait. The caller must
 // cancel nodeCtx when the node closes.
-func Prepare(ctx, nodeCtx context.Context, cfg Config, data *NodeStorage) (PreparedNode, error) {
+func PrepareNode(ctx, nodeCtx context.Context, cfg Config, data *NodeStorage) (PreparedNode, error) {
 	process := uint64(time.Now().UnixNano())
 	return newStartup(nodeCtx, cfg, data, process).run(ctx)
 }

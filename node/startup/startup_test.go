@@ -31,7 +31,7 @@ func TestUnreachableFounderResetsBootstrapTimer(t *testing.T) {
 
 // A joining node receives a recovery record when it is admitted. It may already hold one from an earlier admission that did not
 // complete. It keeps the newer record.
-func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
+func TestJoiningNodeKeepsNewestRecoveryRecord(t *testing.T) {
 	t.Parallel()
 	early := &RecoveryRecord{FormerMembers: []string{"n3"}, Index: 7, Term: 1 << 30}
 	late := &RecoveryRecord{FormerMembers: []string{"n1", "n4"}, Index: 9, Term: 1 << 31}
@@ -62,7 +62,7 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 		if err != nil || !sameRecovery(r, tt.want) {
 			t.Errorf("%s: got %+v, %v, want %+v", tt.name, r, err, tt.want)
 		}
-		if term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm); term != 6 {
+		if term, err := d.Log.GetUint64(raftlog.CurrentTermStoreKey); term != 6 {
 			t.Errorf("%s: term %d, %v, want 6", tt.name, term, err)
 		}
 	}

@@ -40,7 +40,7 @@ func (o *Peers) TrustsHelloReply(fromNode string) bool {
 
 // isCurrent reports whether the configuration at this index is at least as new as this node's committed one.
 func (o *Peers) isCurrent(index uint64) bool {
-	_, own := o.data.State.Configuration()
+	_, own := o.data.State.RaftConfiguration()
 	return index >= own
 }
 

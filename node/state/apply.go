@@ -24,7 +24,7 @@ import (
 // registry.Unavailable, because the store does not keep results.
 //
 // If ApplyBatch returns an error, the node must stop: the entry comes from a newer release or is damaged
-// (*UnknownVersionError, *UnreadableError), or the store cannot be read or written. No part of that entry was applied.
+// (*UnknownVersionError, *UnreadableCommandError), or the store cannot be read or written. No part of that entry was applied.
 //
 // When the disk is full, ApplyBatch continues in memory. It blocks once the memtables are full too.
 func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
@@ -319,7 +319,7 @@ func (a *applier) commit() error {
 	}
 
 	a.w.reset()
-	a.Store.hashes.add(a.hashes...) // before the index is visible, so that HashAt can find it
+	a.Store.hashes.add(a.hashes...) // before the index is visible, so that StateHashAt can find it
 	a.hashes = a.hashes[:0]
 
 	next := a.pending

@@ -29,8 +29,8 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	switch {
 	case s.Policy() != nil:
 		t.Errorf("after the refusal: Policy() = %v, want nil", s.Policy())
-	case s.NextPosition() != 0:
-		t.Errorf("after the refusal: NextPosition() = %v, want 0", s.NextPosition())
+	case s.NextLogPosition() != 0:
+		t.Errorf("after the refusal: NextPosition() = %v, want 0", s.NextLogPosition())
 	case s.ClusterVersion() != 1:
 		t.Errorf("after the refusal: ClusterVersion() = %v, want 1", s.ClusterVersion())
 	}
@@ -38,7 +38,7 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 
 // A new passport reads back with its keys and its strand. The strand has no endpoint, as its provider has not accepted it
 // yet.
-func TestCreateAndReadBack(t *testing.T) {
+func TestNewPassportCanBeReadBack(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -140,7 +140,7 @@ func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 	}
 
 	// IsCurrent reports whether a cached view may still be served.
-	if fx.store.IsCurrent(before.Stamp) {
+	if fx.store.IsStampCurrent(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
 
@@ -158,7 +158,7 @@ func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 	switch {
 	case v.Position != r.Position:
 		t.Errorf("view after the acceptance: Position = %v, want %v", v.Position, r.Position)
-	case !fx.store.IsCurrent(v.Stamp):
+	case !fx.store.IsStampCurrent(v.Stamp):
 		t.Error("view after the acceptance: IsCurrent(Stamp) = false, want true")
 	}
 
@@ -196,7 +196,7 @@ func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
 	v := fx.record(p.id)
 	o.url = "https://elsewhere.example/"
 	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
-	if fx.store.IsCurrent(v.Stamp) {
+	if fx.store.IsStampCurrent(v.Stamp) {
 		t.Error("a view with the old endpoint is current")
 	}
 
@@ -207,7 +207,7 @@ func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
 
 	fx.now += 1000
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
-	if fx.store.IsCurrent(v.Stamp) {
+	if fx.store.IsStampCurrent(v.Stamp) {
 		t.Error("a view with a suspended provider's endpoint is current")
 	}
 	switch got := fx.record(p.id).Strands[0]; {
@@ -221,10 +221,10 @@ func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
 
 // An organisation's status follows the operator's status statements and the organisation's own name changes. Each change gets a
 // log entry.
-func TestOrganisationStatusTransitions(t *testing.T) {
+func TestOrganisationStatusDependsOnAccreditationAndName(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	first := fx.store.NextPosition()
+	first := fx.store.NextLogPosition()
 	o := fx.createOrganisation("Vault")
 
 	wantOrgStatus := func(want registry.OrgStatus) {
@@ -300,7 +300,7 @@ func TestOrganisationStatusTransitions(t *testing.T) {
 
 // The store saves Raft's membership configuration without changing the state hash. The cluster version can neither be lowered nor
 // exceed MaxClusterVersion.
-func TestApplyingClusterMetadata(t *testing.T) {
+func TestStoreSavesMembershipAndClusterVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	_, before := fx.store.StateHash()
@@ -308,8 +308,8 @@ func TestApplyingClusterMetadata(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	data, index := fx.store.Configuration()
-	applied, term := fx.store.Applied()
+	data, index := fx.store.RaftConfiguration()
+	applied, term := fx.store.AppliedIndexAndTerm()
 	switch {
 	case string(data) != "servers":
 		t.Errorf("after a configuration entry: data = %v, want servers", string(data))
@@ -325,8 +325,8 @@ func TestApplyingClusterMetadata(t *testing.T) {
 		t.Error("the Raft configuration has changed the state hash")
 	}
 
-	must(t, fx.store.SetConfiguration([]byte("fewer"), 41))
-	switch data, index := fx.store.Configuration(); {
+	must(t, fx.store.SetRaftConfiguration([]byte("fewer"), 41))
+	switch data, index := fx.store.RaftConfiguration(); {
 	case string(data) != "fewer":
 		t.Errorf("after SetConfiguration: data = %v, want fewer", string(data))
 	case index != 41:

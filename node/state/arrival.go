@@ -334,7 +334,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	if c.Last != nil {
 		parsed, err = c.Last.parse(c.ID)
 		if err != nil {
-			return Result{}, &UnreadableError{What: ArrivalCommand, Why: err.Error()}
+			return Result{}, &UnreadableCommandError{What: ArrivalCommand, Why: err.Error()}
 		}
 		*parsed.lineage, err = parsed.lineage.Arrive(parsed.arrival, a.inputs().env(parsed.record))
 		if err != nil {

@@ -138,15 +138,15 @@ func (e *UnknownVersionError) Error() string {
 	return fmt.Sprintf("%s %d is not known to this release, which knows up to %d: upgrade this node", e.What, e.Got, e.Want)
 }
 
-// UnreadableError reports a committed command that this release cannot parse. The node must stop, because other nodes may
+// UnreadableCommandError reports a committed command that this release cannot parse. The node must stop, because other nodes may
 // have applied the command, and rejecting it here would fork the state.
-type UnreadableError struct {
+type UnreadableCommandError struct {
 	What   CommandType
 	Why    string // the parser's message; wrapping the error would make this look like a rejected command
 	Intact bool   // the object's signature is valid, so it was not damaged
 }
 
-func (e *UnreadableError) Error() string {
+func (e *UnreadableCommandError) Error() string {
 	if e.Intact {
 		return fmt.Sprintf("the registry has accepted a validly signed object (%s) that this release cannot read: %s; "+
 			"if the other nodes run a newer release, upgrade this node to their release", e.What, e.Why)
@@ -157,7 +157,7 @@ func (e *UnreadableError) Error() string {
 
 func (c *Command) unreadable(why error) error {
 	intact := c.received != nil && c.received.signature == nil
-	return &UnreadableError{What: c.Type, Why: why.Error(), Intact: intact}
+	return &UnreadableCommandError{What: c.Type, Why: why.Error(), Intact: intact}
 }
 
 // DecodeBatch decodes the output of Batch.Encode. It checks sizes before it allocates memory for them. The error either wraps an

@@ -210,7 +210,7 @@ func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
 }
 
 func (fx *fixture) anyProvider() registry.ID {
-	views, _, err := fx.store.Organisations(OrganisationQuery{Limit: 1})
+	views, _, err := fx.store.SearchOrganisations(OrganisationQuery{Limit: 1})
 	must(fx.t, err)
 	return views[0].ID
 }
@@ -308,7 +308,7 @@ func BenchmarkRecord(b *testing.B) {
 		must(b, err)
 
 		for b.Loop() {
-			if !s.IsCurrent(v.Stamp) {
+			if !s.IsStampCurrent(v.Stamp) {
 				b.Fatal("the view is out of date without a write")
 			}
 		}

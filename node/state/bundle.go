@@ -26,7 +26,7 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
 		"its operator can find the cause with dcann cluster status")
 
-// Bundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes the public
+// BuildBundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes the public
 // strands, and the private ones whose clear text the client has sent in q.Disclosures. onStep is called for each entry
 // and strand, and can abort the work by returning an error.
 //
@@ -35,7 +35,7 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 //   - Misdirected if the record has never been registered here;
 //   - NotFound if the record did not have q.Version at the time of the seal;
 //   - Conflict if q claims to know entries that the published log does not have.
-func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, onStep func() error) (*proof.Bundle, error) {
+func (l Log) BuildBundle(ctx context.Context, id registry.ID, q proof.Query, onStep func() error) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = onStep
 		return p.record(id, q)

@@ -59,7 +59,7 @@ func (fx *fixture) publish() {
 }
 
 func (fx *fixture) bundle(id registry.ID, q proof.Query) (*proof.Bundle, error) {
-	return fx.store.Log().Bundle(context.Background(), id, q, func() error { return nil })
+	return fx.store.Log().BuildBundle(context.Background(), id, q, func() error { return nil })
 }
 
 // provedSubjects caches the subjects that a verifying client has proved so far.
@@ -291,7 +291,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 	old := fx.store.Log().CurrentPublication()
 	fx.seal()
 	late := fx.checkpointCommand(fx.unpublished())
-	timeline := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
+	timeline := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextLogPosition(), fx.index), nil, nil)).Seq
 	fx.wantRefused(registry.Conflict, fx.propose(late)[0].Err)
 
 	for range 2 { // the second time after reloading from disk
@@ -401,7 +401,7 @@ func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 	var from uint64
 	for i, e := range all {
 		steps := 0
-		b, err := fx.store.Log().Bundle(t.Context(), vault.id, proof.Query{From: from, PolicyFrom: 1}, func() error {
+		b, err := fx.store.Log().BuildBundle(t.Context(), vault.id, proof.Query{From: from, PolicyFrom: 1}, func() error {
 			steps++
 			return nil
 		})

@@ -105,7 +105,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 }
 
 // classOf reads the kind and status from a stored row. That must also work for a row with a list of moves.
-func TestClassOfHandlesMovedPassport(t *testing.T) {
+func TestMovedPassportIsClassifiedByKindAndStatus(t *testing.T) {
 	lineage := lineageRow{
 		Kind:   codeOf(kindCodes, registry.Passport),
 		Status: codeOf(statusCodes, registry.Moved),

@@ -53,7 +53,7 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 			must(rt, s.Close())
 			fs = crashed
 			s = a.openReplica(fs)
-			index, _ := s.Applied()
+			index, _ := s.AppliedIndexAndTerm()
 			d, err := s.DurableIndex()
 			must(rt, err)
 			if d != index || index > uint64(next) || index < durable {
@@ -132,7 +132,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				default:
 				}
 
-				if v == nil || !fx.store.IsCurrent(v.Stamp) {
+				if v == nil || !fx.store.IsStampCurrent(v.Stamp) {
 					var err error
 					if v, err = fx.store.Record(id); err != nil {
 						t.Errorf("Record: %v", err)
@@ -146,7 +146,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				// These reads only have to run without a data race or a panic.
 				_, _, _ = fx.store.History(id, nil, 5)
 				_, _ = fx.store.LogEntries(0, 10)
-				_, _, _ = fx.store.Organisations(OrganisationQuery{Name: "va"})
+				_, _, _ = fx.store.SearchOrganisations(OrganisationQuery{Name: "va"})
 				_, _ = fx.store.RecordAtTime(id, fx.store.LastEntryTime())
 			}
 		})

@@ -61,7 +61,7 @@ func TestSnapshotFailsOnFullDisk(t *testing.T) {
 // the store recovers without losing anything.
 func TestStoreContinuesInMemoryWhileDiskIsFull(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var disk fullDisk
 		mem := vfs.NewCrashableMem()
 		reported := make(chan error, 100)
@@ -110,7 +110,7 @@ func TestStoreContinuesInMemoryWhileDiskIsFull(t *testing.T) {
 // ApplyBatch blocks while the memtables are full and cannot be flushed to the full disk. It resumes when there is space.
 func TestApplyBlocksUntilDiskHasSpace(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var disk fullDisk
 		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20})
 		must(t, err)
@@ -146,7 +146,7 @@ func TestApplyBlocksUntilDiskHasSpace(t *testing.T) {
 // A write error other than a full disk is reported. Writes are retried with pauses, and closing does not hang.
 func TestFailedDiskWriteIsReportedAndRetried(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		broken := errors.New("input/output error")
 		var failing atomic.Bool
 		var failures atomic.Int64

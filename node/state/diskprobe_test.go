@@ -15,10 +15,10 @@ import (
 )
 
 // A disk error from a compaction clears by itself once the disk works again. Clearing it must not depend on a flush, because a
-// node that rejects writes has nothing to flush. testkit.InVirtualTime runs the test on a fake clock.
-func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
+// node that rejects writes has nothing to flush. testkit.RunInVirtualTime runs the test on a fake clock.
+func TestCompactionErrorIsClearedWhenDiskRecovers(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var creatable atomic.Int64 // how many more files can be created
 		creatable.Store(1000)
 		s := openMem(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {

@@ -9,7 +9,7 @@
 //	results, err := store.ApplyBatch(entries)            // every node applies the committed entries
 //
 // To read a record, call Store.Record. The view that it returns has a Stamp. A response rendered from the view may be cached
-// while Store.IsCurrent(stamp) is true.
+// while Store.IsStampCurrent(stamp) is true.
 //
 // The state machine is deterministic: two stores that have applied the same entries have the same replicated rows, byte for byte,
 // and the same StateHash. ApplyBatch therefore reads no clock, no random source and no setting of the node, and never depends on

@@ -216,7 +216,7 @@ func checkProvedAcceptance(in inputs, acc *registry.Acceptance, provider *proved
 func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	acc, err := registry.ParseAcceptance(c.Statement)
 	if err != nil {
-		return Result{}, &UnreadableError{What: ForeignAcceptanceCommand, Why: err.Error()}
+		return Result{}, &UnreadableCommandError{What: ForeignAcceptanceCommand, Why: err.Error()}
 	}
 
 	provider := &registry.Lineage{ID: acc.Iss, Kind: registry.Organisation, Status: registry.Active, Head: c.Head}

@@ -72,7 +72,7 @@ func stateHash(chain [32]byte, content contentHash) [32]byte {
 	return sha256.Sum256(append(append([]byte("dcann-state-v1\n"), chain[:]...), c[:]...))
 }
 
-// hashedEntries is the number of recent indexes that HashAt remembers. That covers a few seconds under the heaviest load, which
+// hashedEntries is the number of recent indexes that StateHashAt remembers. That covers a few seconds under the heaviest load, which
 // is enough for one node to query another. The ring buffer takes 300 KiB.
 const hashedEntries = 4096
 
@@ -112,9 +112,9 @@ func (w *writer) hashed() hashedEntry {
 	return hashedEntry{known: true, index: w.applied.Index, chain: w.chain, content: w.content}
 }
 
-// HashAt returns the StateHash after the entry at index. It remembers the last entry before the store was opened, and
+// StateHashAt returns the StateHash after the entry at index. It remembers the last entry before the store was opened, and
 // the newest 4096 indexes applied since. ok is false for any other index, and for Raft's internal entries.
-func (s *Store) HashAt(index uint64) (hash [32]byte, ok bool) {
+func (s *Store) StateHashAt(index uint64) (hash [32]byte, ok bool) {
 	e, ok := s.hashes.at(index)
 	if !ok {
 		return hash, false

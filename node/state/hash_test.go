@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// HashAt returns the StateHash as of each applied entry, however the entries were batched, and no hash for any other index.
-func TestHashAt(t *testing.T) {
+// StateHashAt returns the StateHash as of each applied entry, however the entries were batched, and no hash for any other index.
+func TestEachAppliedEntryHasStateHash(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	want := make(map[uint64][32]byte)
@@ -42,7 +42,7 @@ func TestHashAt(t *testing.T) {
 	for _, limit := range []int{maxOverlay, 0} { // one commit for all entries, then one for each
 		fs := vfs.NewMem()
 		s := openMem(t, fs)
-		if _, ok := s.HashAt(0); !ok {
+		if _, ok := s.StateHashAt(0); !ok {
 			t.Error("the empty state has no hash")
 		}
 
@@ -51,7 +51,7 @@ func TestHashAt(t *testing.T) {
 		must(t, err)
 
 		for index := range fx.index + 5 {
-			hash, ok := s.HashAt(index)
+			hash, ok := s.StateHashAt(index)
 			expected, wantOK := want[index]
 			switch {
 			case index < first: // the test recorded no hash for it
@@ -66,7 +66,7 @@ func TestHashAt(t *testing.T) {
 		must(t, s.Close())
 		again := openMem(t, fs)
 		for index := range fx.index + 5 {
-			hash, ok := again.HashAt(index)
+			hash, ok := again.StateHashAt(index)
 			if ok != (index == fx.index) || ok && hash != want[index] {
 				t.Errorf("after reopening: HashAt(%d) = %x, %t, want only index %d, with %x",
 					index, hash, ok, fx.index, want[fx.index])
@@ -76,8 +76,8 @@ func TestHashAt(t *testing.T) {
 	}
 }
 
-// HashAt evicts the oldest entries. For an evicted index, it never returns the hash of the newer entry that reused the slot.
-func TestHashAtEvictsOldestEntries(t *testing.T) {
+// StateHashAt evicts the oldest entries. For an evicted index, it never returns the hash of the newer entry that reused the slot.
+func TestOldestStateHashesAreEvicted(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.index
@@ -91,14 +91,14 @@ func TestHashAtEvictsOldestEntries(t *testing.T) {
 	_, err := fx.store.ApplyBatch(entries)
 	must(t, err)
 	for index := first; index <= fx.index; index++ {
-		if _, ok := fx.store.HashAt(index); ok != (index > fx.index-hashedEntries) {
+		if _, ok := fx.store.StateHashAt(index); ok != (index > fx.index-hashedEntries) {
 			t.Fatalf("at index %d: HashAt(%d) found = %t, want %t", fx.index, index, ok, !ok)
 		}
 	}
 }
 
 // An entry that fails to apply has no hash. Earlier entries in the same ApplyBatch call have a hash only if they were applied.
-func TestHashAtOmitsEntriesOfFailedBatch(t *testing.T) {
+func TestFailedBatchHasNoStateHash(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	index, hash := fx.store.StateHash()
@@ -109,14 +109,14 @@ func TestHashAtOmitsEntriesOfFailedBatch(t *testing.T) {
 	}
 
 	for i := index; i < index+3; i++ {
-		if got, ok := fx.store.HashAt(i); ok != (i == index) || ok && got != hash {
+		if got, ok := fx.store.StateHashAt(i); ok != (i == index) || ok && got != hash {
 			t.Errorf("HashAt(%d) = %x, %t, want only index %d, with %x", i, got, ok, index, hash)
 		}
 	}
 }
 
 // A reader that sees an index as applied can get its hash at once, even while ApplyBatch runs.
-func TestHashAtDuringApply(t *testing.T) {
+func TestStateHashIsAvailableOnceEntryIsApplied(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	stop := make(chan struct{})
@@ -132,7 +132,7 @@ func TestHashAtDuringApply(t *testing.T) {
 				}
 
 				index, hash := fx.store.StateHash()
-				if got, ok := fx.store.HashAt(index); !ok || got != hash {
+				if got, ok := fx.store.StateHashAt(index); !ok || got != hash {
 					t.Errorf("HashAt(%d) = %x, %t, want %x", index, got, ok, hash)
 					return
 				}
@@ -259,7 +259,7 @@ func TestVerifyContentDetectsChangedSnapshotRows(t *testing.T) {
 		must(t, err)
 		defer c.Close()
 		index, want := s.StateHash()
-		if hash, ok := c.HashAt(index); !ok || hash != want {
+		if hash, ok := c.StateHashAt(index); !ok || hash != want {
 			t.Errorf("snapshot %s: HashAt(%d) = %x, %t, want %x", dir, index, hash, ok, want)
 		}
 		return c.VerifyContent(context.Background())

@@ -111,9 +111,9 @@ func (p *player) step(st historyStep) (Result, error) {
 	return p.submit(st.Time, c, known, err)
 }
 
-// TestHistories submits the test histories of package registry to a store, at each cluster version. Each step must produce the
+// TestSampleHistoriesProduceExpectedResults submits the test histories of package registry to a store, at each cluster version. Each step must produce the
 // result that the history file expects.
-func TestHistories(t *testing.T) {
+func TestSampleHistoriesProduceExpectedResults(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 8) // at earlier cluster versions, only every eighth history
 }

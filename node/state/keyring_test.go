@@ -77,7 +77,7 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 // A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance is still
 // valid, even after the passport has moved to another country and back. The acceptance is void in two cases: its key is declared
 // stolen as of a time before the acceptance, or the key is removed without being retired. Changes that were undone are ignored.
-func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
+func TestAcceptanceIsVoidIfKeyIsStolenOrDropped(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
 	cases := map[string]struct {
@@ -208,7 +208,7 @@ func acceptDuringHundredKeyRotations(t *testing.T) {
 
 // A provider retires its key. Four minutes later, another country logs an acceptance whose attached proof predates the
 // retirement. The acceptance is valid after a normal rotation, but not if the key was declared stolen.
-func TestForeignAcceptanceAfterKeyIsRetired(t *testing.T) {
+func TestForeignAcceptanceSurvivesKeyRotationButNotTheft(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
 		t.Run(fmt.Sprint(ago), func(t *testing.T) {
 			n := newNetwork(t)
@@ -245,7 +245,7 @@ func TestRecoveryInvalidatesAcceptancesSignedByThief(t *testing.T) {
 }
 
 // Undone operations count towards the quota below cluster version 7 (versionWithGrants), as they do on nodes of earlier releases.
-func TestQuotaAccountingOfUndoneOperations(t *testing.T) {
+func TestUndoneOperationsConsumeQuotaOnlyBeforeVersion7(t *testing.T) {
 	t.Parallel()
 	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
 		s := openMem(t, vfs.NewMem())

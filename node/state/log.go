@@ -22,7 +22,7 @@ import (
 // after the newest seal are called unsealed.
 //
 // While the cluster version is below VersionWithLog, there are no seals. A node then builds both trees in the background with
-// BackfillTrees, so that the first seal has little to do.
+// BackfillMerkleTrees, so that the first seal has little to do.
 
 // These constants decide when the next seal is due.
 const (
@@ -76,7 +76,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 
 	timeline := a.pending.timelines.Current().Number
 	a.w.trees = a.db.NewBatch()
-	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, timeline, int64(a.now))
+	next, seal, err := a.pending.trees.AppendAndSeal(a.db, a.w.trees, leaves, timeline, int64(a.now))
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot seal the log for a checkpoint: %w", err)
 	}
@@ -90,7 +90,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 }
 
 // unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. If the cluster
-// version was raised before BackfillTrees had finished, the method first adds the backlog to the trees in chunks, which can take
+// version was raised before BackfillMerkleTrees had finished, the method first adds the backlog to the trees in chunks, which can take
 // minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
@@ -118,13 +118,13 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	return leaves, err
 }
 
-// BackfillTrees adds the next chunk of log entries to the Merkle trees, and reports whether it must be called again. It does
+// BackfillMerkleTrees adds the next chunk of log entries to the Merkle trees, and reports whether it must be called again. It does
 // nothing once the cluster version supports seals. A million entries take half a minute.
-func (s *Store) BackfillTrees() (more bool, err error) {
+func (s *Store) BackfillMerkleTrees() (more bool, err error) {
 	return s.backfillFrom(s.visible.Load())
 }
 
-// backfillFrom implements BackfillTrees, starting from the state cur.
+// backfillFrom implements BackfillMerkleTrees, starting from the state cur.
 func (s *Store) backfillFrom(cur *visibleState) (more bool, err error) {
 	if cur.counters.ClusterVersion >= VersionWithLog || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
@@ -202,9 +202,9 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 // LogSize returns the number of log entries that have been added to the log's Merkle tree.
 func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
-// PendingBackfill returns how many log entries BackfillTrees still has to add to the Merkle trees. From VersionWithLog on it
+// EntriesLeftToBackfill returns how many log entries BackfillMerkleTrees still has to add to the Merkle trees. From VersionWithLog on it
 // returns 0, because the next seal adds them.
-func (s *Store) PendingBackfill() uint64 {
+func (s *Store) EntriesLeftToBackfill() uint64 {
 	cur := s.visible.Load()
 	if cur.counters.ClusterVersion >= VersionWithLog {
 		return 0

@@ -56,7 +56,7 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 	}
 }
 
-// Below VersionWithLog, BackfillTrees builds the Merkle log and map in the background. After the upgrade, every node must have
+// Below VersionWithLog, BackfillMerkleTrees builds the Merkle log and map in the background. After the upgrade, every node must have
 // the same trees, however far its backfill had got, and even if it crashed during the backfill.
 func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	t.Parallel()
@@ -73,8 +73,8 @@ func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	fx.createProvider("Vault")
 
 	fx.applySyntheticCreates(5)
-	if left := fx.store.PendingBackfill(); left != fx.store.NextPosition() {
-		t.Errorf("before BackfillTrees: PendingBackfill() = %d, want %d", left, fx.store.NextPosition())
+	if left := fx.store.EntriesLeftToBackfill(); left != fx.store.NextLogPosition() {
+		t.Errorf("before BackfillTrees: PendingBackfill() = %d, want %d", left, fx.store.NextLogPosition())
 	}
 
 	// The first node backfills its trees completely, while writes continue.
@@ -82,9 +82,9 @@ func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	fx.applySyntheticCreates(5)
 	stop()
 	must(t, backfillAll(fx.store))
-	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextPosition() || fx.store.PendingBackfill() != 0 {
+	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextLogPosition() || fx.store.EntriesLeftToBackfill() != 0 {
 		t.Errorf("after BackfillTrees: the log has %d of %d entries and PendingBackfill() = %d, want all and 0",
-			size, fx.store.NextPosition(), fx.store.PendingBackfill())
+			size, fx.store.NextLogPosition(), fx.store.EntriesLeftToBackfill())
 	}
 
 	fx.checkIntegrity()
@@ -125,7 +125,7 @@ func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	crashed := open(fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rand.New(rand.NewPCG(1, 2))}))
 	defer crashed.Close()
 	must(t, crashed.VerifyContent(t.Context()))
-	index, _ := crashed.Applied()
+	index, _ := crashed.AppliedIndexAndTerm()
 	_, err := crashed.ApplyBatch(fx.log[index:])
 	must(t, err)
 
@@ -133,10 +133,10 @@ func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	wantSameTrees(t, crashed, fx.store)
 }
 
-// backfillAll calls BackfillTrees until no work remains.
+// backfillAll calls BackfillMerkleTrees until no work remains.
 func backfillAll(s *Store) error {
 	for {
-		if more, err := s.BackfillTrees(); !more || err != nil {
+		if more, err := s.BackfillMerkleTrees(); !more || err != nil {
 			return err
 		}
 	}
@@ -169,7 +169,7 @@ func startBackfill(t *testing.T, s *Store) (stop func()) {
 
 // From VersionWithLog on, a seal is due one minute after the previous seal. A write shortens that interval to one second. A seal
 // is due at once if the log has none yet, or if the number of unsealed entries reaches sealEntries.
-func TestNextSealTime(t *testing.T) {
+func TestSealIsDueSoonerAfterWrite(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
@@ -226,7 +226,7 @@ func TestSealCommandAppendsMapRootToLog(t *testing.T) {
 	fx := newFixture(t)
 	fx.createPassport()
 	seal := SealProposal().Command()
-	next := fx.store.NextPosition()
+	next := fx.store.NextLogPosition()
 	r := fx.propose(seal, seal)
 	switch {
 	case r[0].Err != nil:
@@ -240,8 +240,8 @@ func TestSealCommandAppendsMapRootToLog(t *testing.T) {
 	switch {
 	case !errors.Is(r[1].Err, registry.Conflict):
 		t.Errorf("second seal in the same entry: r[1].Err = %v, want %v", r[1].Err, registry.Conflict)
-	case fx.store.NextPosition() != next+1:
-		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", fx.store.NextPosition(), next+1)
+	case fx.store.NextLogPosition() != next+1:
+		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", fx.store.NextLogPosition(), next+1)
 	}
 
 	entries, err := fx.store.LogEntries(next, 2)
@@ -264,7 +264,7 @@ func TestSealCommandAppendsMapRootToLog(t *testing.T) {
 }
 
 // Any log entry closes the channel from NextAppendSignal(true). The channel from NextAppendSignal(false) ignores seals.
-func TestNotifyAppendIgnoresSealsUnlessRequested(t *testing.T) {
+func TestWatcherCanIgnoreSeals(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	wantWoken := func(what string, grown <-chan struct{}, want bool) {
@@ -439,7 +439,7 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 }
 
 // Verifying a large map takes minutes, so the check must stop when its context is canceled.
-func TestMapCheckStopsOnCancel(t *testing.T) {
+func TestMapVerificationCanBeCancelled(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.createPassport()
@@ -448,7 +448,7 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 
 	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
 		cancel() // the current call still returns all leaves, so only the map check can see the cancellation
-		return readLeaves(fx.store.db, uint64(from), fx.store.NextPosition())
+		return readLeaves(fx.store.db, uint64(from), fx.store.NextLogPosition())
 	})
 
 	if !errors.Is(err, context.Canceled) {
@@ -509,7 +509,7 @@ func TestLogBeginsWithCurrentPolicyAfterUpgrade(t *testing.T) {
 	}
 }
 
-// BackfillTrees may start from a view of the state that a concurrent seal has since replaced. It must not report the changed rows
+// BackfillMerkleTrees may start from a view of the state that a concurrent seal has since replaced. It must not report the changed rows
 // as corruption.
 func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()

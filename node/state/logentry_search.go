@@ -10,7 +10,7 @@ import (
 // LogEntriesAfter returns up to limit log entries that were written after t, oldest first. The second result is the total number
 // of such entries, regardless of limit. t is a registry time: the leader's clock as recorded in each Raft entry.
 func (s *Store) LogEntriesAfter(t registry.Millis, limit int) (entries []LogEntry, total uint64, err error) {
-	end := s.NextPosition()
+	end := s.NextLogPosition()
 
 	// Registry time never decreases along the log, so a binary search finds the first entry.
 	first := uint64(sort.Search(int(end), func(position int) bool {

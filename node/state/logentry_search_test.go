@@ -10,7 +10,7 @@ import (
 )
 
 // LogEntriesAfter returns the first entries after a given time, up to a limit, and the total number of entries after that time.
-func TestLogEntriesAfter(t *testing.T) {
+func TestLogCanBeSearchedByTime(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	empty := openMem(t, vfs.NewMem())
@@ -20,7 +20,7 @@ func TestLogEntriesAfter(t *testing.T) {
 	}
 
 	// Write five entries, a minute apart.
-	first := fx.store.NextPosition()
+	first := fx.store.NextLogPosition()
 	var times []registry.Millis
 	for range 5 {
 		fx.now = fx.now.Add(time.Minute)

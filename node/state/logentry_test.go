@@ -39,8 +39,8 @@ func TestLogEntriesHaveValidCommitmentsAndLeaves(t *testing.T) {
 	switch {
 	case len(entries) != 7:
 		t.Fatalf("journal: len(entries) = %v, want 7", len(entries))
-	case fx.store.NextPosition() != 7:
-		t.Fatalf("journal: NextPosition() = %v, want 7", fx.store.NextPosition())
+	case fx.store.NextLogPosition() != 7:
+		t.Fatalf("journal: NextPosition() = %v, want 7", fx.store.NextLogPosition())
 	}
 
 	for i, e := range entries {
@@ -122,7 +122,7 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 
 	began := fx.store.LastEntryTime()
 	var entries []Entry
-	index, term := fx.store.Applied()
+	index, term := fx.store.AppliedIndexAndTerm()
 	for i := range 3 {
 		b := Batch{Time: began + 1 + registry.Millis(i)}
 		for range 50 {

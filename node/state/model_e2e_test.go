@@ -11,20 +11,20 @@ import (
 // This file has the exhaustive versions of tests that check only a sample under a plain "go test".
 
 // This runs the two property tests with 60 random histories each.
-func TestStateInvariantsOnManyRandomHistories(t *testing.T) {
+func TestStateIsCorrectAfterManyRandomHistories(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
 }
 
 // Every history in registry/testdata produces its recorded results at each cluster version that supports it.
-func TestAllSampleHistoriesAtEveryClusterVersion(t *testing.T) {
+func TestSampleHistoriesPassAtEveryClusterVersion(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 1) // every history
 }
 
 // A passport survives four moves among three countries, on each of the 16 possible routes.
-func TestAllSequencesOfFourCountryMoves(t *testing.T) {
+func TestPassportSurvivesFourMovesOnEveryRoute(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 1) // every route
 }

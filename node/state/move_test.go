@@ -60,7 +60,7 @@ func (fx *fixture) readAsHolder(p *person) (*view.Record, error) {
 	must(fx.t, err)
 	ask, err := registry.ParseAsk([]byte(m.Compact()))
 	must(fx.t, err)
-	return fx.store.PrivateView(ask, fx.now)
+	return fx.store.RecordWithPrivateStrands(ask, fx.now)
 }
 
 // transferAndClose submits a transfer, and waits until the old country has closed the record.
@@ -407,7 +407,7 @@ func TestMoveOfLongHistoryIsPaginated(t *testing.T) {
 
 // A passport moves four times among three countries, including back to countries where it was registered before. Along the way,
 // its provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
-func TestSampledSequencesOfFourCountryMoves(t *testing.T) {
+func TestPassportSurvivesFourMovesBetweenCountries(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 5) // every fifth of the 16 routes
 }

@@ -12,7 +12,7 @@ import (
 // This file handles the names of organisations. It rejects deceptive names, and folds names for the search index.
 // Folding normalises a name, so that a search ignores case and, from versionWithNames on, accents.
 
-// versionWithNames is the first cluster version at which new names are checked, and the index uses names.Fold.
+// versionWithNames is the first cluster version at which new names are checked, and the index uses names.FoldForSearch.
 const versionWithNames = 3
 
 // checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower
@@ -75,10 +75,10 @@ func indexForms(clusterVersion uint32, name string) []string {
 	if clusterVersion < versionWithNames {
 		return []string{foldName(name)}
 	}
-	return slices.Compact([]string{names.Fold(name), foldName(name)}) // a name keeps its old form until the refold task migrates it
+	return slices.Compact([]string{names.FoldForSearch(name), foldName(name)}) // a name keeps its old form until the refold task migrates it
 }
 
-// refold is the scheduled task that migrates the name index to names.Fold. The first argument is the task's key. One Raft entry
+// refold is the scheduled task that migrates the name index to names.FoldForSearch. The first argument is the task's key. One Raft entry
 // may do only limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again
 // if more remain, and returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {

@@ -46,7 +46,7 @@ func (s *Store) provider(id registry.ID, st *view.ChangeStamp) (*organisation, e
 	}
 	o, err := s.organisation(ref)
 	if err == nil {
-		st.Include(o.loaded)
+		st.AddCounter(o.loaded)
 	}
 	return o, err
 }

@@ -44,13 +44,13 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
-// Organisations returns one page of the organisations that match q. They are normally sorted by the digests in their identifiers.
+// SearchOrganisations returns one page of the organisations that match q. They are normally sorted by the digests in their identifiers.
 // They are sorted by name if q sets Name or ByName, unless it also sets LEI or Domain.
 //
 // Pass nextCursor as q.After in the following call. It is empty on the last page. Other pages may be
 // shorter than q.Limit too, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a
 // bad q.After.
-func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, nextCursor string, err error) {
+func (s *Store) SearchOrganisations(q OrganisationQuery) (views []*view.Record, nextCursor string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisationPageSize
 	}

@@ -15,7 +15,7 @@ import (
 func (fx *fixture) search(q OrganisationQuery) (names []string) {
 	fx.t.Helper()
 	for {
-		views, next, err := fx.store.Organisations(q)
+		views, next, err := fx.store.SearchOrganisations(q)
 		must(fx.t, err)
 		if len(views) > q.Limit && q.Limit > 0 {
 			fx.t.Fatalf("got %d results on a page, want at most %d", len(views), q.Limit)
@@ -34,7 +34,7 @@ func (fx *fixture) search(q OrganisationQuery) (names []string) {
 
 // A search matches names by case-insensitive prefix, and domains exactly. By default it omits deactivated organisations. All the
 // fixture's organisations are providers with the domain vault.example and no LEI. createProvider also accredits them.
-func TestOrganisationSearch(t *testing.T) {
+func TestOrganisationIsFoundByNameOrDomain(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	orgs := map[string]*org{}
@@ -97,14 +97,14 @@ func TestOrganisationSearch(t *testing.T) {
 	if n := fx.countRows(spaceIndex); n != 7*3 {
 		t.Errorf("the index has %d rows, want 3 (list, name and domain) for each of 7 organisations", n)
 	}
-	if _, _, err := fx.store.Organisations(OrganisationQuery{After: "AAAA"}); !errors.Is(err, registry.Invalid) {
+	if _, _, err := fx.store.SearchOrganisations(OrganisationQuery{After: "AAAA"}); !errors.Is(err, registry.Invalid) {
 		t.Errorf("malformed cursor: got %v, want invalid", err)
 	}
 	fx.checkIntegrity()
 }
 
 // If a filter matches nothing, a query scans a bounded number of organisations and returns a cursor to continue from.
-func TestOrganisationSearchLimitsRowsScannedPerPage(t *testing.T) {
+func TestSearchScansBoundedNumberOfOrganisations(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for range MaxOrganisationsScanned + 1 {
@@ -112,14 +112,14 @@ func TestOrganisationSearchLimitsRowsScannedPerPage(t *testing.T) {
 	}
 
 	q := OrganisationQuery{Role: registry.RoleAttestor}
-	views, next, err := fx.store.Organisations(q)
+	views, next, err := fx.store.SearchOrganisations(q)
 	must(t, err)
 	if len(views) != 0 || next == "" {
 		t.Fatalf("first page: got %d organisations and cursor %q, want none and a cursor", len(views), next)
 	}
 
 	q.After = next
-	if _, next, err = fx.store.Organisations(q); err != nil || next != "" {
+	if _, next, err = fx.store.SearchOrganisations(q); err != nil || next != "" {
 		t.Errorf("second page: got cursor %q, %v, want the end", next, err)
 	}
 }
@@ -133,17 +133,17 @@ func TestNewPolicyInvalidatesCachedViews(t *testing.T) {
 	next := *fx.store.Policy()
 	next.Version = 2
 	fx.mustSucceed(fx.submitPolicy(next, fx.accreditationKey))
-	if fx.store.IsCurrent(v.Stamp) {
+	if fx.store.IsStampCurrent(v.Stamp) {
 		t.Error("a view from before the policy is current")
 	}
-	if fx.store.IsCurrent(view.ChangeStamp{}) {
+	if fx.store.IsStampCurrent(view.ChangeStamp{}) {
 		t.Error("Current(zero stamp) = true, want false")
 	}
 }
 
 // A view's stamp tracks the records that the view depends on. This view depends on 12 providers, more than a stamp can hold
 // inline. A change to any of them must still invalidate the view.
-func TestCachedViewInvalidationWithManyProviders(t *testing.T) {
+func TestViewIsInvalidatedWhenAnyProviderChanges(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	var orgs []*org
@@ -157,13 +157,13 @@ func TestCachedViewInvalidationWithManyProviders(t *testing.T) {
 	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands(digests(ds))...), ds...))
 	for _, o := range orgs {
 		v := fx.record(p.id)
-		if !fx.store.IsCurrent(v.Stamp) {
+		if !fx.store.IsStampCurrent(v.Stamp) {
 			t.Fatal("a fresh view is out of date")
 		}
 
 		fx.now += 1000
 		fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
-		if fx.store.IsCurrent(v.Stamp) {
+		if fx.store.IsStampCurrent(v.Stamp) {
 			t.Errorf("%s was suspended, and the view is current", o.id)
 		}
 	}
@@ -184,7 +184,7 @@ func BenchmarkOrganisations(b *testing.B) {
 	for b.Loop() {
 		q := OrganisationQuery{Role: registry.RoleAttestor}
 		for {
-			_, next, err := s.Organisations(q)
+			_, next, err := s.SearchOrganisations(q)
 			must(b, err)
 			q.After = next
 			if next == "" {

@@ -11,7 +11,7 @@ import (
 
 // A store caches the batches that it has encoded, so that the leader need not decode them again. A lookup must pass the same
 // slice, not a copy. The cache returns each batch only once, and its size is bounded.
-func TestEncodedBatchCache(t *testing.T) {
+func TestCacheReturnsEachEncodedBatchOnlyOnce(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	encode := func(time registry.Millis) (*Batch, []byte) {
@@ -47,7 +47,7 @@ func TestEncodedBatchCache(t *testing.T) {
 }
 
 // bloomReader must return the same results as a plain read, for both existing and missing rows.
-func TestBloomReaderAgreesWithGet(t *testing.T) {
+func TestBloomReaderReturnsSameRowsAsPlainRead(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	var ids []registry.ID

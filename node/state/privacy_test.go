@@ -63,7 +63,7 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 			event.do()
 
 			// A cached view must stay current if the strand is private, and become stale if it is public.
-			if current := fx.store.IsCurrent(before.Stamp); current == isPublic {
+			if current := fx.store.IsStampCurrent(before.Stamp); current == isPublic {
 				t.Errorf("%s strand: Current(earlier view) = %t after %s, want %t", visibility, current, event.name, !current)
 			}
 			if moved := fx.record(p.id).Position != before.Position; moved != (isPublic && event.moves) {
@@ -79,7 +79,7 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 		if fx.countRows(spaceDisclosure) != 0 {
 			t.Fatal("the disclosure was not dropped")
 		}
-		if current := fx.store.IsCurrent(before.Stamp); current == isPublic {
+		if current := fx.store.IsStampCurrent(before.Stamp); current == isPublic {
 			t.Errorf("%s strand: Current(earlier view) = %t after its disclosure was dropped, want %t",
 				visibility, current, !current)
 		}
@@ -133,7 +133,7 @@ func withBadSignature(t failer, a *registry.Acceptance) *registry.Acceptance {
 }
 
 // Digests are public, so anybody can guess the content of a provider's acceptance. The registry must not confirm a correct guess.
-func TestErrorForForgedAcceptanceDoesNotLeakPrivateStrand(t *testing.T) {
+func TestForgedAcceptanceCannotRevealPrivateStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -217,7 +217,7 @@ func TestCopiedDisclosureHasDifferentSubjectHash(t *testing.T) {
 
 // A leader with a fast clock leaves registry time ahead of the real time. Statements with a correct iat are still accepted,
 // because iat is compared with the leader's clock and not with registry time.
-func TestWritesAreAcceptedWhileRegistryTimeIsAheadOfClock(t *testing.T) {
+func TestWritesSucceedAfterFastClockIsCorrected(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

@@ -272,7 +272,7 @@ func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 	var head proof.Checkpoint
 	head.Size, head.Root = l.Head()
 	if size > 0 && size <= head.Size {
-		prefix, prefixErr := head.Prefix(size, trees.Tiles{Reader: l.s.db})
+		prefix, prefixErr := head.Prefix(size, trees.TileReader{Reader: l.s.db})
 		if prefixErr == nil && prefix.Root != root {
 			return fmt.Errorf("%w: %w", proof.ErrOtherRoot, err)
 		}
@@ -288,7 +288,7 @@ func (l Log) ProveConsistency(oldSize int64, c proof.Checkpoint) ([]merkle.Hash,
 
 // Prefix returns the log's root at oldSize, and the consistency proof from there to the checkpoint c.
 func (l Log) Prefix(oldSize int64, c proof.Checkpoint) (proof.Prefix, error) {
-	return c.Prefix(oldSize, trees.Tiles{Reader: l.s.db})
+	return c.Prefix(oldSize, trees.TileReader{Reader: l.s.db})
 }
 
 // proveSeal returns the last leaf of the log at this size, and its inclusion proof. It fails unless the leaf is a seal
@@ -300,12 +300,12 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 		}
 	}()
 
-	tiles := trees.Tiles{Reader: l.s.db}
+	tiles := trees.TileReader{Reader: l.s.db}
 	log, err := merkle.OpenLog(size, tiles)
 	if err != nil {
 		return seal, nil, err
 	}
-	hashes, err = log.ProveLeaf(size-1, tiles)
+	hashes, err = log.ProveInclusion(size-1, tiles)
 	if err != nil {
 		return seal, nil, err
 	}
@@ -314,7 +314,7 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 		return seal, nil, err
 	}
 
-	if seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil {
+	if seal.Type() != merkle.TypeSeal || merkle.CheckInclusion(hashes, size, root, size-1, seal) != nil {
 		return seal, nil, fmt.Errorf("the log has the root hash %s: either that is not the expected hash %s, "+
 			"or the log's last entry is not a valid seal (the entry that holds the Merkle map's root)", log.Root(), root)
 	}
@@ -350,7 +350,7 @@ func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 		return entries, err
 	}
 
-	hashes, err := trees.Tiles{Reader: l.s.db}.Tile(t)
+	hashes, err := trees.TileReader{Reader: l.s.db}.Tile(t)
 	size := t.Width * len(merkle.Hash{})
 	if err == nil && len(hashes) < size {
 		err = fmt.Errorf("read %s: the stored value has the wrong length, %d bytes", t.Path(), len(hashes))

@@ -20,7 +20,7 @@ import (
 // use must match what the registries had published at asOf or later. The SEED environment variable selects the random history.
 func TestChangeFeedKeepsCompanyCacheUpToDate(t *testing.T) {
 	useCompressorOutsideBubble(t)
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := &company{rows: map[registry.ID]*customerRow{}, truth: map[registry.ID][]truth{}, asOf: map[registry.Country]wire.Time{}}
 		c.followedHistory = newFollowedHistory(t, func(*followedHistory) {})
 		defer c.turn.Unlock()

@@ -25,7 +25,7 @@ import (
 // history.
 func TestLogTailingDoesNotAffectResolverResults(t *testing.T) {
 	useCompressorOutsideBubble(t)
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		h := newFollowedHistory(t, (*followedHistory).compareAnswers)
 		defer h.turn.Unlock()
 
@@ -203,7 +203,7 @@ func (h *followedHistory) awaitFinal() {
 func (h *followedHistory) leafTypes() map[merkle.Type]bool {
 	types := map[merkle.Type]bool{}
 	for _, fx := range h.all() {
-		leaves, err := readLeaves(fx.store.db, 0, fx.store.NextPosition())
+		leaves, err := readLeaves(fx.store.db, 0, fx.store.NextLogPosition())
 		must(h.t, err)
 		for _, leaf := range leaves {
 			types[leaf.Type()] = true
@@ -333,7 +333,7 @@ func (h *followedHistory) restore() {
 
 	h.formerLogs += "log " + h.xa.store.Log().CurrentPublication().Key + "\n"
 	backup.now = h.xa.now
-	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
+	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextLogPosition(), backup.index), nil, nil))
 	backup.publish()
 	h.xa = backup
 	h.setZone(h.formerLogs)

@@ -208,7 +208,7 @@ func (h *rememberedHistory) restore() {
 
 	// Add the new log to the trust file before the restore. The resolver then verifies its cached histories against the same
 	// trust file before and after the restore.
-	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextPosition(), backup.index), nil, nil))
+	backup.mustSucceed(backup.submit(TimelineProposal(backup.store.NextLogPosition(), backup.index), nil, nil))
 	backup.publish()
 	old := "log " + h.xa.store.Log().CurrentPublication().Key + "\n"
 	h.setZone(h.formerLogs + "log " + backup.store.Log().CurrentPublication().Key + "\n")

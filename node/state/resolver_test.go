@@ -403,7 +403,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 
 // The resolver last saw two passports in xb, which then leaves the federation. The resolver still finds the passport that has
 // moved back to xa.
-func TestResolverFindsPassportThatLeftRemovedCountry(t *testing.T) {
+func TestReturnedPassportResolvesAfterOtherCountryLeavesFederation(t *testing.T) {
 	n := newNetwork(t)
 	back := n.xa.createPassport()
 	stayed := n.xa.createPassport()

@@ -133,7 +133,7 @@ func TestDisclosureIsRetainedWhileRemovalIsReversible(t *testing.T) {
 
 // A recover operation immediately drops the disclosures that only the undone operations referred to. The disclosures that the
 // record had before those operations are retained for a new recovery window.
-func TestDisclosureRetentionAfterRecoverOperation(t *testing.T) {
+func TestRecoveryDeletesDisclosuresOfUndoneOperations(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

@@ -125,7 +125,7 @@ func (s *scaledStore) filesHold(text string) bool {
 // The erasure scrub removes erased values from all files and keeps the other rows, even across crashes. No single compaction
 // reads more than a quarter of the store. In total, the scrub writes at most three times the store's size, and at most 1 MiB per
 // erasure.
-func TestIncrementalErasureScrub(t *testing.T) {
+func TestScrubRemovesErasedValuesInSmallSteps(t *testing.T) {
 	t.Parallel()
 	for _, erased := range []int{3, maxSelectiveRows + 100} {
 		synctest.Test(t, func(t *testing.T) {

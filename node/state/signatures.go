@@ -34,7 +34,7 @@ type receivedObject struct {
 // decodeEntries decodes the batch of each command entry that is not applied yet. It parses and verifies the commands on all
 // cores. The batch of a damaged entry is nil.
 func (s *Store) decodeEntries(entries []Entry) []*Batch {
-	applied, _ := s.Applied()
+	applied, _ := s.AppliedIndexAndTerm()
 	batches := make([]*Batch, len(entries))
 	changed := make([]*Batch, len(entries)) // batches that this node proposed, but whose bytes have changed since
 	var unchecked []*Command

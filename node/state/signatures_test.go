@@ -95,9 +95,9 @@ func TestBadSignatureIsRejected(t *testing.T) {
 	fx.store.onBadSignature = func(bad BadSignature) { reported = append(reported, bad) }
 
 	for i, c := range fx.commandOfEachType() {
-		position := fx.store.NextPosition()
+		position := fx.store.NextLogPosition()
 		r := fx.applyAsFollower(withSpoiledSignature(c))
-		if !r.BadSignature || !errors.Is(r.Err, registry.Unavailable) || fx.store.NextPosition() != position {
+		if !r.BadSignature || !errors.Is(r.Err, registry.Unavailable) || fx.store.NextLogPosition() != position {
 			t.Errorf("%s with a bad signature: got %+v, want a rejection that writes nothing", c.Type, r)
 		}
 		if len(reported) != i+1 || reported[i].Index != fx.index || reported[i].What != c.Type || !reported[i].Rejected {
@@ -128,7 +128,7 @@ func TestBadSignatureIsToleratedBeforeClusterVersion8(t *testing.T) {
 
 // The command for an acceptance names a version of the provider's record, and the signature is verified with the key in that
 // version. This must work even if an earlier command in the same ApplyBatch call has just replaced the key.
-func TestAcceptanceIsVerifiedAgainstReferencedProviderVersion(t *testing.T) {
+func TestAcceptanceIsVerifiedWithKeyFromSpecifiedVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	provider := fx.createProvider("Vault")

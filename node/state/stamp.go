@@ -8,7 +8,7 @@ import (
 )
 
 // This file lets callers cache responses. Each record hashes to a version counter, which a commit increments when the record
-// changes. A view.ChangeStamp lists the counters that a response depends on, and Store.IsCurrent checks whether they have
+// changes. A view.ChangeStamp lists the counters that a response depends on, and Store.IsStampCurrent checks whether they have
 // changed.
 
 // versionSlots is the number of version counters. They take 2 MiB, however many records there are. If two records share a slot, a
@@ -33,6 +33,6 @@ func (t *versionTable) read(slot uint32) view.ChangeCounter {
 	return view.ChangeCounter{Slot: slot, Value: t[slot].Load()}
 }
 
-// IsCurrent reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
+// IsStampCurrent reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
 // or allocations.
-func (s *Store) IsCurrent(st view.ChangeStamp) bool { return st.IsCurrent(s.versions[:]) }
+func (s *Store) IsStampCurrent(st view.ChangeStamp) bool { return st.IsCurrent(s.versions[:]) }

@@ -257,7 +257,7 @@ func TestOpenFailsIfLogLengthDiffersFromCounters(t *testing.T) {
 	fx.createPassport()
 
 	// Add a log entry directly, without updating the counters.
-	must(t, fx.store.db.Set(logEntryKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
+	must(t, fx.store.db.Set(logEntryKey(fx.store.NextLogPosition()), []byte{}, pebble.NoSync))
 	must(t, fx.store.Close())
 
 	_, err := Open("state", Options{FS: fs})

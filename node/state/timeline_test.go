@@ -102,7 +102,7 @@ func TestFirstTimelineBeginsAtClusterVersion2(t *testing.T) {
 func TestTimelineCannotBeginBeyondEndOfLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	next := fx.store.NextPosition()
+	next := fx.store.NextLogPosition()
 	before := len(fx.store.Timelines())
 
 	for what, c := range map[string]Command{
@@ -129,13 +129,13 @@ func TestTimelineCommandNeedsClusterVersion2(t *testing.T) {
 	must(t, err)
 
 	_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
-	if _, ok := errors.AsType[*UnreadableError](err); !ok {
+	if _, ok := errors.AsType[*UnreadableCommandError](err); !ok {
 		t.Errorf("got %v, want an *UnreadableError", err)
 	}
 }
 
 // Timelines.SharedHistoryEnd returns how much of an earlier timeline's history is still part of the current timeline.
-func TestSharedPrefixOfTimelines(t *testing.T) {
+func TestEarlierTimelineSharesHistoryUpToRestorePoint(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
 	l := Timelines{

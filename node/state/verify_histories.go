@@ -254,7 +254,7 @@ func (c *historyChecker) verify(ctx context.Context, id registry.ID, strands []r
 func (c *historyChecker) wholeBundle(ctx context.Context, id registry.ID, q proof.Query) (*proof.Bundle, error) {
 	var joined *proof.Bundle
 	for size := 0; size <= maxVerifiedBytes; {
-		page, err := c.log.Bundle(ctx, id, q, ctx.Err)
+		page, err := c.log.BuildBundle(ctx, id, q, ctx.Err)
 		if err != nil {
 			return nil, err
 		}

@@ -81,7 +81,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 		must(t, err)
 		_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
 
-		var unreadable *UnreadableError
+		var unreadable *UnreadableCommandError
 		if !errors.As(err, &unreadable) || registry.KindOf(err) != registry.Internal {
 			t.Errorf("%s: got %v, want an error that stops the node", tt.name, err)
 			continue

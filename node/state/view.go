@@ -36,8 +36,8 @@ func (s *Store) Record(id registry.ID) (*view.Record, error) {
 // stamp returns a ChangeStamp for a record and the policy. Call it before reading the record.
 func (s *Store) stamp(r ref) view.ChangeStamp {
 	var st view.ChangeStamp
-	st.Include(s.versions.read(policySlot))
-	st.Include(s.versions.read(slotOf(r)))
+	st.AddCounter(s.versions.read(policySlot))
+	st.AddCounter(s.versions.read(slotOf(r)))
 	return st
 }
 

@@ -53,7 +53,7 @@ func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 // Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log. If the case's want field is
 // empty, no violation is expected. The registry begins with the passport r.Alice, its accepted strand, and the accredited
 // organisation r.Vault. Append takes a leaf's type, key and sequence number.
-func TestCheckProvesEachRuleViolation(t *testing.T) {
+func TestAuditDetectsEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
 	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
@@ -202,7 +202,7 @@ func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 }
 
 // The erasure is too early according to the attached policy. But that policy is another registry's, so it proves nothing.
-func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
+func TestAuditIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	r.DeactivateAlice()
@@ -216,7 +216,7 @@ func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 
 // For each pair of sizes m <= n, Compare accepts the log's first m leaves as a prefix of the log's first n leaves. If the m
 // leaves come from a different log, Compare returns valid evidence of a fork.
-func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
+func TestForkIsDetectedAtEveryLogSize(t *testing.T) {
 	t.Parallel()
 	r, other := rogue.New(), rogue.New()
 	r.AppendFillerLeaves(12)

@@ -53,13 +53,13 @@ type failover struct {
 	broken int  // consecutive responses that failed midway, such as broken streams
 }
 
-// request sends r to the nodes in turn, using stall.Hedge, until one returns a definitive response from the registry. That
+// request sends r to the nodes in turn, using stall.TryNodesWithHedging, until one returns a definitive response from the registry. That
 // response may be an error.
 func (t *failover) request(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
 	first := int(t.preferred.Load())
 	answers := make([]answer, len(t.urls))
 	errs := make([]error, len(t.urls))
-	winner := stall.Hedge(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
+	winner := stall.TryNodesWithHedging(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
 		r := r
 		r.base = t.urls[i]
 		r.alive = alive

@@ -45,7 +45,7 @@ func logOf(size int64, timeline uint64) (proof.Checkpoint, map[string][]byte) {
 
 // CheckConsistency accepts an older checkpoint only if the server's tiles prove it to be a prefix of the newer log. The newer log
 // has 700 leaves of timeline 1, so a checkpoint of timeline 2 is a fork.
-func TestCheckConsistency(t *testing.T) {
+func TestOlderCheckpointMustBePrefixOfNewerLog(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)
 	cases := []struct {

@@ -71,7 +71,7 @@ type Client struct {
 	hops     int // number of referrals that were followed to reach this registry
 
 	description description
-	outages     *listretry.Tracker // retry windows for the countries that a resolver cannot reach: see Resolve
+	outages     *listretry.OutageTracker // retry windows for the countries that a resolver cannot reach: see Resolve
 
 	// index is the highest Dcann-Index of this client's own writes, or nil if there are none. Reads send it as min_index.
 	index atomic.Pointer[wire.Cursor]

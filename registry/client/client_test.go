@@ -151,7 +151,7 @@ func TestOnlyTemporaryErrorsAreRetried(t *testing.T) {
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				var calls atomic.Int32
 				c := clientOf(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
 					if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
@@ -251,7 +251,7 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 // If the connection breaks in the middle of a batch, every operation still gets exactly one result.
 func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 		c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			first := calls.Add(1) == 1
@@ -366,7 +366,7 @@ func TestResolveRejectsResultWithWrongID(t *testing.T) {
 // The callback's error is returned unchanged, even if it looks retryable.
 func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 		c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			calls.Add(1)
@@ -382,7 +382,7 @@ func TestCallbackErrorIsNotRetried(t *testing.T) {
 }
 
 // An error inside a DID resolution result becomes an error of the matching kind, with the registry's message.
-func TestResolveDIDReturnsResolutionErrorAsTypedError(t *testing.T) {
+func TestFailedDIDResolutionReturnsTypedError(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeResolution+"; charset=utf-8")

@@ -41,7 +41,7 @@ func (r Directory) Active(ctx context.Context, role registry.Role, limit int) ([
 
 	lists := make([][]DirectoryEntry, len(r.Nodes))
 	errs := make([]error, len(r.Nodes))
-	best := stall.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, alive func()) bool {
+	best := stall.TryNodesWithHedging(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, alive func()) bool {
 		lists[i], errs[i] = r.activeAt(ctx, r.Nodes[i], role, limit, alive)
 		return errs[i] == nil || errors.Is(errs[i], ErrTooManyOrganisations)
 	})

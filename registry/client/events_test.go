@@ -16,12 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests cover Client.Events, which reads the event stream. testkit.InVirtualTime runs a test on a fake clock.
+// These tests cover Client.Events, which reads the event stream. testkit.RunInVirtualTime runs a test on a fake clock.
 
 // If a live stream breaks, no event is repeated and none is missing.
 func TestEventsResumeAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 
 		// Each response has the two events after the cursor, and then the connection breaks. Five events therefore need three
@@ -72,7 +72,7 @@ func TestEventsResumeAfterBrokenConnection(t *testing.T) {
 // With Options.Retry, an unavailable node is retried, both before the first event and in the middle of the stream.
 func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for _, live := range []bool{false, true} {
 			var calls atomic.Int32
 			c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
@@ -115,7 +115,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 // Follow.Seals adds seals=true to every request, including one that resumes a broken stream.
 func TestEventStreamStillIncludesSealsAfterReconnect(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for _, seals := range []bool{false, true} {
 			var asked []string
 			c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
@@ -147,9 +147,9 @@ func TestEventStreamStillIncludesSealsAfterReconnect(t *testing.T) {
 }
 
 // A live stream reconnects even if it breaks before its first event.
-func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
+func TestClientReconnectsIfStreamBreaksBeforeFirstEvent(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			if calls.Add(1) == 1 {
@@ -168,7 +168,7 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 }
 
 // Positions must rise. This server sends position 3 twice.
-func TestEventsRejectRepeatedPosition(t *testing.T) {
+func TestRepeatedEventPositionIsRejected(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		for range 2 {
@@ -184,7 +184,7 @@ func TestEventsRejectRepeatedPosition(t *testing.T) {
 
 func TestIdleStreamTimesOut(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := clientOf(t, Options{Timeout: 50 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
 			w.(http.Flusher).Flush()
 			<-r.Context().Done()
@@ -200,7 +200,7 @@ func TestIdleStreamTimesOut(t *testing.T) {
 // heartbeats, however short Options.Timeout is.
 func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const timeout = 500 * time.Millisecond
 		c := clientOf(t, Options{Timeout: timeout, Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			for n := range 2 {

@@ -82,7 +82,7 @@ func callCounts(nodes []*fakeNode) (n []int32) {
 
 // If a node is unavailable, the client tries the next one at once, even without Options.Retry. Later calls start with the node
 // that responded.
-func TestFailoverToNextNode(t *testing.T) {
+func TestClientTriesNextNodeIfOneIsUnavailable(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		name     string
@@ -107,7 +107,7 @@ func TestFailoverToNextNode(t *testing.T) {
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				nodes, c := startNodes(t, 3, Options{})
 				if c.Base() != nodes[0].URL {
 					t.Errorf("Base() = %s, want the first node, %s", c.Base(), nodes[0].URL)
@@ -140,9 +140,9 @@ func TestFailoverToNextNode(t *testing.T) {
 }
 
 // If all nodes are unavailable, each is tried once. With Options.Retry, they are all tried again until one succeeds.
-func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
+func TestEachUnavailableNodeIsTriedOncePerRound(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
@@ -186,7 +186,7 @@ func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f
 // When the caller's context is done, no other node is tried.
 func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer stop()
 		asked := 0
@@ -211,7 +211,7 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 // Many calls fail at one node at the same time. They must all switch to the next node, and not skip it.
 func TestConcurrentCallsSwitchToSameNode(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const many = 16
 		nodes, c := startNodes(t, 3, Options{})
 		var arrived sync.WaitGroup
@@ -242,7 +242,7 @@ func TestConcurrentCallsSwitchToSameNode(t *testing.T) {
 // If a node returns results for only the start of a batch, only the remaining operations are sent to the next node.
 func TestBatchResumesOnNextNode(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 
 		// The answer helper returns a handler that breaks the connection after the given number of lines.
@@ -299,7 +299,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 // A broken live stream resumes on another node. Likewise, a new stream starts on another node if the first is unavailable.
 func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 
 		// twoEventsThenAbort sends the two events after the cursor, and breaks the connection.

@@ -94,9 +94,9 @@ func fixedResponse(status int, typ, body string) http.HandlerFunc {
 
 // A response from a proxy or a web server is not mistaken for the registry's. It is not treated as a registry error, as a success
 // or as a reason to retry.
-func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
+func TestOtherServerIsNotMistakenForRegistry(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for i, tt := range []struct {
 			answer http.HandlerFunc
 			want   string
@@ -170,9 +170,9 @@ func TestErrorForWrongSchemeSuggestsCorrectURL(t *testing.T) {
 }
 
 // If the last node tried is down, but an earlier node sent an error response, the error message begins with that response.
-func TestErrorMessageAfterFailedFailover(t *testing.T) {
+func TestErrorIncludesEarlierResponseIfLastNodeIsDown(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 		nodes[0].setHandler(abortConnection)
 		nodes[1].setHandler(func(w http.ResponseWriter, _ *http.Request) {

@@ -59,9 +59,9 @@ func readOrganisations(t *testing.T, c *Client, q wire.OrganisationQuery) (numbe
 	return numbers, next, nil
 }
 
-func TestOrganisationListPagination(t *testing.T) {
+func TestOrganisationListCanBeReadInPages(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		matches := []uint64{35, 71, 72, 73, 99}
 		c := clientOf(t, Options{}, sparseList(matches))
 
@@ -99,7 +99,7 @@ func TestIncompleteOrganisationListIsReported(t *testing.T) {
 		}, registry.Quota},
 	} {
 		t.Run(name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				_, _, err := readOrganisations(t, clientOf(t, Options{}, test.node), wire.OrganisationQuery{Limit: 3})
 				if !errors.Is(err, test.want) {
 					t.Errorf("got %v, want %v", err, test.want)

@@ -68,7 +68,7 @@ func TestWriteOutcomeIsUnknownIfAnyAttemptMayHaveSucceeded(t *testing.T) {
 		"no leader, then a plain error": {noLeader, refuseWith(registry.Conflict), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				_, err := answerFirstWith(t, tc.first, tc.later).Submit(t.Context(), []byte("op~"))
 				if got := causeCodeOf(err); got != tc.want {
 					t.Errorf("Submit: got %v with the cause %q, want %q", err, got, tc.want)
@@ -85,7 +85,7 @@ func TestWriteOutcomeIsUnknownIfAnyAttemptMayHaveSucceeded(t *testing.T) {
 }
 
 func TestWriteOutcomeIsUnknownAfterFailedFailover(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		nodes[0].setHandler(dropConnection)
 		nodes[1].setHandler(refuseBecause(registry.Unavailable, cause.NoLeader))
@@ -105,7 +105,7 @@ func TestOutcomeIsUnknownIfBatchRetryIsRejected(t *testing.T) {
 	}
 
 	for want, first := range map[string]http.HandlerFunc{"outcome-unknown": dropConnection, "creation-limit": limited} {
-		testkit.InVirtualTime(t, func(t *testing.T) {
+		testkit.RunInVirtualTime(t, func(t *testing.T) {
 			got := ""
 			err := answerFirstWith(t, first, limited).SubmitBatch(t.Context(), slices.Values([][]byte{[]byte("op~")}),
 				func(line wire.BatchLine) error {
@@ -120,7 +120,7 @@ func TestOutcomeIsUnknownIfBatchRetryIsRejected(t *testing.T) {
 }
 
 func TestCancelledWriteHasUnknownOutcome(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Millisecond, cancel)
 		_, err := answerFirstWith(t, neverAnswer, neverAnswer).Submit(ctx, []byte("op~"))

@@ -16,7 +16,7 @@ import (
 // call describes one request, which may be made several times.
 type call struct {
 	base         string // the node's base URL, set for each attempt
-	alive        func() // reports progress, set for each attempt: see stall.Attempt
+	alive        func() // reports progress, set for each attempt: see stall.NodeRequestFunc
 	method       string
 	path         string // with query
 	body         []byte
@@ -133,7 +133,7 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	if err != nil {
 		return nil, unreachable(r.base, err)
 	}
-	c.clock.Observe(sent, res.Header)
+	c.clock.UpdateFromResponse(sent, res.Header)
 	return res, nil
 }
 

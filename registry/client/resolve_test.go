@@ -71,7 +71,7 @@ func TestResolveRetriesOnlyRateLimitedIDs(t *testing.T) {
 
 	for _, tt := range cases {
 		t.Run(tt.retry.String(), func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				server := &limiter{
 					began:   time.Now(),
 					allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second},
@@ -95,7 +95,7 @@ func TestResolveRetriesOnlyRateLimitedIDs(t *testing.T) {
 // "a" is delivered.
 func TestResolveStopsRetryingWhenContextEnds(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": time.Hour}}
 		c := clientOf(t, Options{Retry: time.Hour}, server.serve)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -112,7 +112,7 @@ func TestResolveStopsRetryingWhenContextEnds(t *testing.T) {
 // fill the buffer, so "last" is dropped and requested again.
 func TestResolveUsesBoundedBufferWhileRateLimited(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		const padding = maxLine - 100
 		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"first": time.Second}, padding: padding}
 		c := clientOf(t, Options{Retry: time.Minute}, server.serve)
@@ -131,7 +131,7 @@ func TestResolveUsesBoundedBufferWhileRateLimited(t *testing.T) {
 // The passport "moved" is in the country xa, which is down. The server's rate limit allows one other lookup per request.
 func TestRateLimitedIDsAreRetriedDuringCountryOutage(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := clientOf(t, Options{Retry: 30 * time.Second}, func(w http.ResponseWriter, r *http.Request) {
 			var ids []registry.ID
 			body, _ := io.ReadAll(r.Body)
@@ -183,7 +183,7 @@ func (p *providerOutage) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestRetriesDuringProviderCountryOutage(t *testing.T) {
+func TestLookupIsRetriedIfProviderCountryIsDown(t *testing.T) {
 	t.Parallel()
 	const rows = 100
 	var ids []registry.ID
@@ -202,7 +202,7 @@ func TestRetriesDuringProviderCountryOutage(t *testing.T) {
 		{"budget runs out", time.Hour, rows + 5, registry.CountryUnreachable},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				began := time.Now()
 				server := &providerOutage{ends: began.Add(c.outage), budget: c.budget}
 				resolver := clientOf(t, Options{Retry: 30 * time.Second}, server.serve)
@@ -272,7 +272,7 @@ func TestOutageRetriesStopHalfwayToDeadline(t *testing.T) {
 		{"retry is rate-limited", unavailableLine, limitedLine, "down 429", 10 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, now time.Duration) string {
 					switch {
 					case id != "down":
@@ -311,7 +311,7 @@ func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 		{name: "cancellation", last: foundLine, cancelled: true, want: "", fails: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}
 				resolver := clientOf(t, options, scriptedBatches(func(id registry.ID, now time.Duration) string {
 					switch {
@@ -356,7 +356,7 @@ func unavailableIn(country string) string { return strings.Replace(unavailableLi
 
 // The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits a 2
 // s outage.
-func TestLookupIsRetriedWhenOutageBeginsLate(t *testing.T) {
+func TestLookupIsRetriedIfOutageBeginsMidBatch(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
@@ -369,7 +369,7 @@ func TestLookupIsRetriedWhenOutageBeginsLate(t *testing.T) {
 		{"beside a country that stays down", "xb", time.Hour, []string{"early"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.InVirtualTime(t, func(t *testing.T) {
+			testkit.RunInVirtualTime(t, func(t *testing.T) {
 				resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, now time.Duration) string {
 					switch {
 					case id == "early" && now < c.outage:
@@ -411,7 +411,7 @@ func TestCountryOutagesDoNotExhaustResolveDeadline(t *testing.T) {
 		{[]registry.ID{"xa", "xa", "xa"}, 40 * time.Second},
 		{[]registry.ID{"xa", "xb", "xc"}, 60 * time.Second},
 	} {
-		testkit.InVirtualTime(t, func(t *testing.T) {
+		testkit.RunInVirtualTime(t, func(t *testing.T) {
 			resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, _ time.Duration) string {
 				if id == "other" {
 					return foundLine
@@ -435,7 +435,7 @@ func TestCountryOutagesDoNotExhaustResolveDeadline(t *testing.T) {
 // identifier ends before the line for the last arrives. The last identifier must still be retried.
 func TestLastLookupInSlowBatchIsRetried(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}
 		resolver := clientOf(t, options, scriptedBatches(func(id registry.ID, now time.Duration) string {
 			if id == "slow" {

@@ -85,7 +85,7 @@ func TestEventStreamDetectsDivergenceAfterRestore(t *testing.T) {
 // that the registry was restored.
 func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var asked []string
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			asked = append(asked, r.URL.Query().Get(wire.ParamAfter))
@@ -119,7 +119,7 @@ func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 // If a restore has lost the client's last write, the next read fails with a conflict. Later reads succeed.
 func TestOnlyFirstReadFailsAfterLostWrite(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Value
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			index := r.URL.Query().Get(wire.ParamMinIndex)

@@ -27,7 +27,7 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 
 // Each case gives three nodes a behaviour, calls every method twice, and checks how long that takes on a fake clock.
 // The client tries the next node after 2 seconds without a response.
-func TestFailoverTiming(t *testing.T) {
+func TestClientTriesNextNodeAfterTwoSilentSeconds(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 
@@ -97,7 +97,7 @@ func TestFailoverTiming(t *testing.T) {
 	}
 
 	for scenario, tt := range cases {
-		testkit.InVirtualTime(t, func(t *testing.T) {
+		testkit.RunInVirtualTime(t, func(t *testing.T) {
 			for name, call := range everyCall(t) {
 				nodes, c := startNodes(t, 3, Options{})
 				for i, n := range nodes {
@@ -118,9 +118,9 @@ func TestFailoverTiming(t *testing.T) {
 
 // The client stays with a slow node that is making progress, and fails over once the node stalls for 2 seconds. The country in
 // the response identifies the node that sent it.
-func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
+func TestClientKeepsSlowNodeUntilItStalls(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		var stalls atomic.Bool
 
@@ -164,7 +164,7 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 // The first node hangs. The second sends its headers at once and its four events 10 seconds later, and all must arrive.
 func TestStreamStaysOpenAfterFailover(t *testing.T) {
 	t.Parallel()
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		nodes[0].setHandler(delayed(time.Hour, serveRestoredEvents))
 		nodes[1].setHandler(func(w http.ResponseWriter, r *http.Request) {

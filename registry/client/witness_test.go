@@ -12,7 +12,7 @@ import (
 
 // A witness need not serve its latest checkpoint. If it does not, Latest returns no checkpoint and no error. Latest returns an
 // error only for a status that means a temporary failure.
-func TestWitnessCheckpointEndpointIsOptional(t *testing.T) {
+func TestWitnessNeedNotServeItsCheckpoint(t *testing.T) {
 	t.Parallel()
 	cases := map[int]error{
 		200: nil,

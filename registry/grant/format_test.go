@@ -112,8 +112,8 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 	return all
 }
 
-// TestFormatVectors regenerates the test vectors in apps/FORMAT.md and compares them. Ed25519 signatures are deterministic.
-func TestFormatVectors(t *testing.T) {
+// TestExamplesInFormatSpecAreReproducible regenerates the test vectors in apps/FORMAT.md and compares them. Ed25519 signatures are deterministic.
+func TestExamplesInFormatSpecAreReproducible(t *testing.T) {
 	documented := map[string]string{}
 	format := string(must(os.ReadFile("../../apps/FORMAT.md")))
 	labelled := regexp.MustCompile(`(?m)^(The [a-z' ]+):\n\n    (.+)$`)

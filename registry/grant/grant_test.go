@@ -39,7 +39,7 @@ func validFacts() *grant.Facts {
 
 // The test adds faults cumulatively, from the lowest-priority reason to the highest. Each new fault must take precedence over all
 // earlier ones.
-func TestCheckReturnsHighestPriorityReason(t *testing.T) {
+func TestRefusalHasMostImportantReason(t *testing.T) {
 	g := exampleGrant()
 	f := validFacts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
@@ -124,7 +124,7 @@ func TestFrequencyLimitMatchesReferenceModel(t *testing.T) {
 
 // A request must be unexpired, signed by a current key of an active company, and within that company's accreditation. The
 // shop is accredited for purchases for up to 90 days, and the request is valid for ten minutes.
-func TestRequestValidation(t *testing.T) {
+func TestExpiredForgedOrUnaccreditedRequestIsRejected(t *testing.T) {
 	cases := []struct {
 		name string
 		edit func(*grant.Ask, *grant.Party, *time.Time)
@@ -292,7 +292,7 @@ func TestGrantMustMatchRequest(t *testing.T) {
 
 // Receipts are numbered from 0, and each refers to its predecessor. Each map key is a substring of the single expected error, or
 // empty if none is expected.
-func TestReceiptChainValidation(t *testing.T) {
+func TestBrokenReceiptChainIsDetected(t *testing.T) {
 	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := receiptChain(grant.EventGranted, grant.EventRevoked)
 	cases := map[string][]*grant.Receipt{

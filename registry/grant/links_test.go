@@ -135,7 +135,7 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 
 // An attestation is valid for 90 days if an active attestor signed it with a key that was valid at the time. It stays valid if
 // the key is retired later, but not if the key is declared stolen. A case whose want field is empty must verify.
-func TestAttestationVerification(t *testing.T) {
+func TestExpiredOrUntrustedAttestationIsRejected(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	hour := registry.MillisOf(now.Add(time.Hour))
 	cases := map[string]struct {

@@ -90,7 +90,7 @@ func TestParseRequestRecognisesSignIn(t *testing.T) {
 }
 
 // Each vector changes members of a valid sign-in, and says whether the result still parses.
-func TestParseSignInVectors(t *testing.T) {
+func TestMalformedSignInIsRejected(t *testing.T) {
 	vectors := signInVectors()
 	vectors.Text["iss"] = alice.ID
 	for _, v := range vectors.Texts {
@@ -101,7 +101,7 @@ func TestParseSignInVectors(t *testing.T) {
 	}
 }
 
-func TestAskCoveredByVectors(t *testing.T) {
+func TestGrantCoversRequestOnlyIfNothingIsMissing(t *testing.T) {
 	vectors := signInVectors()
 	permission := func(changes members) (p grant.Permission) {
 		if err := json.Unmarshal(merged(vectors.Permission, changes), &p); err != nil {

@@ -318,7 +318,7 @@ func TestNonCanonicalYCoordinateIsDetected(t *testing.T) {
 }
 
 // NewPublicKey refuses everything but a valid ed25519.PublicKey or an *ecdsa.PublicKey on P-256.
-func TestNewPublicKey(t *testing.T) {
+func TestPublicKeyMustBeEd25519OrP256(t *testing.T) {
 	t.Parallel()
 	p384, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestSignatureNormalization(t *testing.T) {
+func TestSignatureIsNormalisedToLowS(t *testing.T) {
 	key, err := GenerateKey(ES256)
 	if err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 )
 
 // A private key survives a round trip through PEM, even with white space around the block.
-func TestPrivateKeyPEMRoundTrip(t *testing.T) {
+func TestPrivateKeySurvivesPEMRoundTrip(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		key, err := GenerateKey(alg)

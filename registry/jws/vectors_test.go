@@ -177,7 +177,7 @@ func negateS(sig []byte) []byte {
 
 // The examples are from RFC 8037, appendix A.4, and RFC 7515, appendix A.3. Their signatures are valid, but
 // this package refuses their headers.
-func TestSignatureExamplesFromRFCs(t *testing.T) {
+func TestExampleSignaturesFromRFCsAreValid(t *testing.T) {
 	t.Parallel()
 	const eddsa = "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc." +
 		"hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_MuM0KAg"

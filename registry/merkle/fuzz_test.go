@@ -114,7 +114,7 @@ func FuzzCheckSubject(f *testing.F) {
 	})
 }
 
-// FuzzCheckLog looks for sizes, indexes and proofs that make CheckLeaf or CheckConsistency panic or hang.
+// FuzzCheckLog looks for sizes, indexes and proofs that make CheckInclusion or CheckConsistency panic or hang.
 func FuzzCheckLog(f *testing.F) {
 	leaf := distinctLeaves(1)[0]
 	root := leaf.Hash()
@@ -129,7 +129,7 @@ func FuzzCheckLog(f *testing.F) {
 		}
 
 		// The log has a single leaf, so no proof for another index or between different sizes may verify.
-		if err := CheckLeaf(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
+		if err := CheckInclusion(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
 			t.Errorf("leaf %d of %d was proved", index, size)
 		}
 		if err := CheckConsistency(proof, size, root, index, root); err == nil && size != index {

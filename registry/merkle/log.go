@@ -104,9 +104,9 @@ func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
 	return l, segments
 }
 
-// ProveLeaf returns the inclusion proof for the leaf at index, which CheckLeaf verifies. The error's kind is Invalid if there is
+// ProveInclusion returns the inclusion proof for the leaf at index, which CheckInclusion verifies. The error's kind is Invalid if there is
 // no such leaf, and Damaged if the tiles do not match the root.
-func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
+func (l Log) ProveInclusion(index int64, tiles Tiles) ([]Hash, error) {
 	if index < 0 || index >= l.size {
 		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", index, l.size)
 	}
@@ -153,8 +153,8 @@ func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// CheckLeaf verifies an inclusion proof: that the log with this size and root has leaf at index. The error's kind is Unproven.
-func CheckLeaf(proof []Hash, logSize int64, root Hash, index int64, leaf Leaf) error {
+// CheckInclusion verifies an inclusion proof: that the log with this size and root has leaf at index. The error's kind is Unproven.
+func CheckInclusion(proof []Hash, logSize int64, root Hash, index int64, leaf Leaf) error {
 	if logSize > maxSize || tlog.CheckRecord(proof, logSize, root, index, leaf.Hash()) != nil {
 		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, logSize)
 	}

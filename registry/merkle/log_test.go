@@ -107,12 +107,12 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 	size := log.Size()
 	root := log.Root()
 	index := rapid.Int64Range(0, size-1).Draw(t, "index")
-	proof, err := log.ProveLeaf(index, tiles)
+	proof, err := log.ProveInclusion(index, tiles)
 	if err != nil {
 		t.Fatal(err)
 	}
 	leaf := leaves[index].Hash()
-	if err := CheckLeaf(proof, size, root, index, leaves[index]); err != nil {
+	if err := CheckInclusion(proof, size, root, index, leaves[index]); err != nil {
 		t.Errorf("CheckLeaf: %v", err)
 	}
 	if err := tdproof.VerifyInclusion(rfc6962.DefaultHasher, uint64(index), uint64(size), leaf[:], bytesOf(proof), root[:]); err != nil {
@@ -151,7 +151,7 @@ func bytesOf(proof []Hash) [][]byte {
 }
 
 // In a log of 1,000 leaves, bad arguments are Invalid, wrong proofs are Unproven, and corrupt storage is Damaged.
-func TestLogErrorKinds(t *testing.T) {
+func TestEachLogFailureHasExpectedErrorKind(t *testing.T) {
 	t.Parallel()
 	tiles := tileStore{}
 	leaves := distinctLeaves(1000)
@@ -160,7 +160,7 @@ func TestLogErrorKinds(t *testing.T) {
 
 	// Indexes and sizes out of range.
 	for _, index := range []int64{-1, 1000} {
-		_, err := log.ProveLeaf(index, tiles)
+		_, err := log.ProveInclusion(index, tiles)
 		wantKind(t, err, Invalid)
 	}
 
@@ -175,24 +175,24 @@ func TestLogErrorKinds(t *testing.T) {
 	}
 
 	// Check a valid proof against the wrong arguments, and check proofs of the wrong length.
-	proof, err := log.ProveLeaf(300, tiles)
+	proof, err := log.ProveInclusion(300, tiles)
 	if err != nil {
 		t.Fatal(err)
 	}
 	root := log.Root()
-	wantKind(t, CheckLeaf(proof, 1000, root, 301, leaves[300]), Unproven)
-	wantKind(t, CheckLeaf(proof, 1000, root, 300, leaves[301]), Unproven)
-	wantKind(t, CheckLeaf(proof[1:], 1000, root, 300, leaves[300]), Unproven)
-	wantKind(t, CheckLeaf(append(proof, Hash{}), 1000, root, 300, leaves[300]), Unproven)
+	wantKind(t, CheckInclusion(proof, 1000, root, 301, leaves[300]), Unproven)
+	wantKind(t, CheckInclusion(proof, 1000, root, 300, leaves[301]), Unproven)
+	wantKind(t, CheckInclusion(proof[1:], 1000, root, 300, leaves[300]), Unproven)
+	wantKind(t, CheckInclusion(append(proof, Hash{}), 1000, root, 300, leaves[300]), Unproven)
 
 	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog would hang on the last size
-		wantKind(t, CheckLeaf(proof, size, root, 300, leaves[300]), Unproven)
+		wantKind(t, CheckInclusion(proof, size, root, 300, leaves[300]), Unproven)
 		wantKind(t, CheckConsistency(proof, size, root, 300, root), Unproven)
 	}
 
 	// Damaged tiles. A tile has 256 hashes, so tile 001 covers leaves 256 to 511, and tile 003 is the last one.
 	tiles["tile/0/001"][40] ^= 1
-	_, err = log.ProveLeaf(300, tiles)
+	_, err = log.ProveInclusion(300, tiles)
 	wantKind(t, err, Damaged)
 
 	_, err = log.ProveConsistency(400, tiles)

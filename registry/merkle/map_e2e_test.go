@@ -9,7 +9,7 @@ import (
 )
 
 // This runs the property tests with more random cases than a plain "go test" does.
-func TestLogAndMapPropertiesWithLargeSample(t *testing.T) {
+func TestLogAndMapMatchModelsInManyCases(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 100)
 	t.Run("MapModel", TestMapMatchesReferenceModel)
 	t.Run("LogMatchesReferenceImplementations", TestLogMatchesReferenceImplementations)

@@ -26,7 +26,7 @@ func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 }
 
 // VerifyMapProof refuses a proof of presence or absence after any change: a flipped bit, a forged path, or another root.
-func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
+func TestAlteredMapProofIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 50, 1000} {
 		m, contents, store := randomMap(t, n)
@@ -62,7 +62,7 @@ func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
 }
 
 // VerifyMapProof rejects proofs that hash to their root, but come from a tree that breaks the map's rules.
-func TestCheckSubjectRejectsProofsFromMalformedTrees(t *testing.T) {
+func TestProofFromMalformedMapIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, m := range malformedTrees() {
 		_, err := VerifyMapProof(m.proof, m.root, m.key)

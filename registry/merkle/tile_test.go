@@ -76,7 +76,7 @@ func TestTileExistsOnlyIfLogContainsAllItsHashes(t *testing.T) {
 }
 
 // ParseEntries reads back what AppendEntry wrote, and refuses empty, truncated, oversized or corrupt input.
-func TestParseEntries(t *testing.T) {
+func TestParseEntriesAcceptsOnlyWellFormedInput(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
 	var bundle []byte

@@ -147,7 +147,7 @@ func openings(leaves []Leaf) map[Key]Opening {
 	return contents
 }
 
-// TestVectors compares testdata with what this package computes. TestJavaScriptUnitTests in scripts/e2e/javascript checks the
+// TestVectors compares testdata with what this package computes. TestJavaScriptUnitTestsPass in scripts/e2e/javascript checks the
 // same file with another implementation.
 func TestVectors(t *testing.T) {
 	t.Parallel()
@@ -217,7 +217,7 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 		root := l.Root()
 		v := logVector{Size: size, Root: root[:]}
 		if size > 0 {
-			leaf, err := l.ProveLeaf(0, tiles)
+			leaf, err := l.ProveInclusion(0, tiles)
 			consistencyProof, err2 := l.ProveConsistency(1, tiles)
 			if err != nil || err2 != nil {
 				t.Fatalf("ProveLeaf: %v, ProveConsistency: %v", err, err2)

@@ -130,7 +130,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 }
 
 // Normalize composes letters with their marks, and orders the marks, as Unicode's form NFC does.
-func TestNormalize(t *testing.T) {
+func TestNormalizeReturnsUnicodeNFC(t *testing.T) {
 	t.Parallel()
 	cases := map[string]string{
 		"":                    "",
@@ -165,7 +165,7 @@ func TestNormalize(t *testing.T) {
 }
 
 // Fold makes search ignore case and accents: each folded query must be a prefix of its folded name.
-func TestFold(t *testing.T) {
+func TestFoldedNamesIgnoreCaseAndAccents(t *testing.T) {
 	t.Parallel()
 	cases := map[string]string{
 		"societe generale": "Société Générale",
@@ -183,15 +183,15 @@ func TestFold(t *testing.T) {
 	}
 
 	for query, name := range cases {
-		if !strings.HasPrefix(Fold(name), Fold(query)) {
-			t.Errorf("%q does not find %q: their forms are %q and %q", query, name, Fold(query), Fold(name))
+		if !strings.HasPrefix(FoldForSearch(name), FoldForSearch(query)) {
+			t.Errorf("%q does not find %q: their forms are %q and %q", query, name, FoldForSearch(query), FoldForSearch(name))
 		}
 	}
 
 	// Folding is idempotent for every replacement in the table.
 	for _, f := range folds {
-		if Fold(f[0]) != f[0] {
-			t.Errorf("Fold(%+q) = %+q, want it unchanged", f[0], Fold(f[0]))
+		if FoldForSearch(f[0]) != f[0] {
+			t.Errorf("Fold(%+q) = %+q, want it unchanged", f[0], FoldForSearch(f[0]))
 		}
 	}
 }

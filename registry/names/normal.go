@@ -104,9 +104,9 @@ var folding = sync.OnceValue(func() map[rune]string {
 	return m
 })
 
-// Fold returns the form of a name that searches compare. It has no capitals or accents, and only plain dashes and quotation
+// FoldForSearch returns the form of a name that searches compare. It has no capitals or accents, and only plain dashes and quotation
 // marks, so "lodz" finds "Łódź". Registries store this form in their index: see the package comment.
-func Fold(name string) string {
+func FoldForSearch(name string) string {
 	m := folding()
 	var b strings.Builder
 	for _, c := range name {

@@ -52,7 +52,7 @@ func checkFails(name string, condition bool) bool {
 	return condition && name != disabledCheck
 }
 
-func TestEachCheckHasAVector(t *testing.T) {
+func TestEveryVerifierCheckIsCoveredByTestVector(t *testing.T) {
 	if os.Getenv(instrumentedVariable) != "" {
 		printEnforcedChecks(t)
 		return

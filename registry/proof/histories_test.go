@@ -12,7 +12,7 @@ import (
 
 // Each history in registry/testdata is submitted to the in-memory registry. Verify must then arrive at the same state
 // for each record.
-func TestHistories(t *testing.T) {
+func TestProofsMatchRegistryStateForSampleHistories(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../testdata/histories/*.json")
 	check(t, err)

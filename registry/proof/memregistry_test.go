@@ -320,7 +320,7 @@ func signNote(text, log string, others ...note.Signer) (string, error) {
 
 // logProof returns the C2SP tlog-proof of a leaf under this checkpoint.
 func (reg *memRegistry) logProof(index int64, checkpoint []byte) string {
-	hashes, err := reg.log.ProveLeaf(index, reg.tiles)
+	hashes, err := reg.log.ProveInclusion(index, reg.tiles)
 	check(reg, err)
 	p := tlogproof.TLogProof{Index: uint64(index), Checkpoint: checkpoint}
 	for _, h := range hashes {

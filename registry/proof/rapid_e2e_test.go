@@ -9,7 +9,7 @@ import (
 )
 
 // This test checks more random histories than a plain "go test" does.
-func TestVerifyOnManyRandomHistories(t *testing.T) {
+func TestProofsMatchRegistryOnManyRandomHistories(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 60)
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }

@@ -84,7 +84,7 @@ func (b Sealed) open(trust *Trust) (*opened, error) {
 	for i, h := range p.Hashes {
 		hashes[i] = h
 	}
-	if err := merkle.CheckLeaf(hashes, c.Size, c.Root, c.Size-1, leaf); err != nil {
+	if err := merkle.CheckInclusion(hashes, c.Size, c.Root, c.Size-1, leaf); err != nil {
 		return nil, wrong("the seal is not the last leaf of the log: %v", err)
 	}
 

@@ -13,7 +13,7 @@ import (
 
 // A trust file names logs, witnesses, groups of witnesses, and the quorum that must cosign a checkpoint. Each case is a
 // file and a part of the expected error, or "" if the file is valid.
-func TestParseTrust(t *testing.T) {
+func TestOnlyValidTrustFileIsAccepted(t *testing.T) {
 	t.Parallel()
 	log := "log " + verifierKey(originFR, logKeyType, key(originFR))
 	one := "witness one " + verifierKey("w.example/1", cosignerKeyType, key("1"))

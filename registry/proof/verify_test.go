@@ -12,7 +12,7 @@ import (
 // passport with a strand in that vault. The passport has four operations: a create, an update, a theft and its recovery.
 //
 // In this file, s.bundle(id, n) leaves out the first n entries, and the last argument of s.verify supplies earlier results.
-func TestVerify(t *testing.T) {
+func TestVerifyReturnsProvenRecordsAndStrands(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	vault := s.verify(s.bundle(s.vault, 0), nil)
@@ -69,7 +69,7 @@ func TestVerify(t *testing.T) {
 }
 
 // A bundle that includes its providers' histories can be verified without earlier results.
-func TestVerifySelfContainedBundle(t *testing.T) {
+func TestSelfContainedBundleNeedsNoEarlierResults(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	b := s.bundle(s.alice, 0, s.strand)
@@ -80,7 +80,7 @@ func TestVerifySelfContainedBundle(t *testing.T) {
 }
 
 // A bundle can prove that an identifier was never registered.
-func TestVerifyProofOfAbsence(t *testing.T) {
+func TestBundleCanProveThatRecordIsAbsent(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	nobody := registry.NewID("fr", registry.OpIDOf([32]byte{1}))
@@ -91,7 +91,7 @@ func TestVerifyProofOfAbsence(t *testing.T) {
 }
 
 // An erased passport is proved without its history, and a verifier that has seen the erasure accepts nothing after it.
-func TestVerifyProofOfErasure(t *testing.T) {
+func TestBundleCanProveThatPassportWasErased(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	alice := s.verify(s.bundle(s.alice, 0), nil)
@@ -141,7 +141,7 @@ func TestStrandCanBeProvedByMapKey(t *testing.T) {
 }
 
 // An acceptance stays valid only while the provider's record lists the key that signed it.
-func TestAcceptanceAfterProviderKeyChange(t *testing.T) {
+func TestAcceptanceIsValidOnlyWhileKeyIsListed(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {
 		change func(*scene, *registry.Key)
@@ -209,7 +209,7 @@ func TestJoinCombinesPages(t *testing.T) {
 
 // A provider's opening (its summary in the map) is enough to show that the provider's record has changed. After seeing the
 // opening, the client rejects older bundles, and can still extend the history that it verified earlier.
-func TestVerificationAfterProviderSuspension(t *testing.T) {
+func TestOlderBundleIsRejectedAfterProviderIsSuspended(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)

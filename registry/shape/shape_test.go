@@ -59,7 +59,7 @@ func countLines(name, month string, r io.Reader) (records int, bad []shape.Line,
 }
 
 // A shape is the schema of one kind of record, such as a purchase. The cases are in testdata/vectors.json.
-func TestShapeVectors(t *testing.T) {
+func TestSampleRecordsAreValidatedAgainstTheirShapes(t *testing.T) {
 	v := readShapeVectors(t)
 
 	// Each single record yields either its month or the reason why it is invalid.
@@ -121,7 +121,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 }
 
 // Lines reports an overlong or undecodable line and continues, but stops at a read error.
-func TestLineReaderErrorHandling(t *testing.T) {
+func TestReaderSkipsBadLinesButStopsAtReadError(t *testing.T) {
 	// The padded helper returns a valid record of n bytes, followed by a line ending.
 	padded := func(n int) string {
 		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`

@@ -118,7 +118,7 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 func foreign(vault string, answer *http.Response) error {
 	e := grant.Errorf(Unreachable, "%s does not answer: another server, such as a proxy, sent %d %s", vault,
 		answer.StatusCode, http.StatusText(answer.StatusCode))
-	e.Cause = cause.FromHTTPStatus(answer.StatusCode).Err()
+	e.Cause = cause.FromHTTPStatus(answer.StatusCode).ErrorOrNil()
 	if limit := ReasonOf(answer.StatusCode); limit == RateLimited || limit == TooLarge {
 		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
 	}

@@ -124,7 +124,7 @@ func ProblemOf(e *grant.Error) Problem {
 	p := Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor, Exp: e.Exp, Ended: e.Ended}
 	p.RetryAfter = int64((max(e.RetryAfter, 0) + time.Second - 1) / time.Second) // rounded up
 	if e.Reason != Internal {
-		p.Cause = string(causes[e.Reason].MoreSpecific(cause.Of(e)))
+		p.Cause = string(causes[e.Reason].PickMoreSpecific(cause.Of(e)))
 	}
 	return p
 }

@@ -17,7 +17,7 @@ const testID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrr
 
 // The wallet directory is under XDG_DATA_HOME if that is an absolute path, and otherwise under HOME. The table maps each expected
 // directory to its environment.
-func TestDefaultDir(t *testing.T) {
+func TestWalletDirectoryDefaultsToXDGDataHome(t *testing.T) {
 	t.Parallel()
 	cases := map[Dir]map[string]string{
 		"/x/dcann/wallet":                {"XDG_DATA_HOME": "/x", "HOME": "/h"},

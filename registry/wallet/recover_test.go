@@ -12,7 +12,7 @@ import (
 
 // A rotation key can undo the recent operations of weaker keys. From strongest to weakest, the keys are named "safe", "middle"
 // and "daily".
-func TestUndoableOperations(t *testing.T) {
+func TestStrongerKeyCanUndoRecentOperations(t *testing.T) {
 	t.Parallel()
 	safe := testkit.Key()
 	middle := testkit.Key()

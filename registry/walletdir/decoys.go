@@ -62,7 +62,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 		return nil, nil
 	}
 
-	switch err := inv.Fetch(ctx, p.Client, p.Key); {
+	switch err := inv.FetchPrivateStrands(ctx, p.Client, p.Key); {
 	case errors.Is(err, registry.Unavailable), ctx.Err() != nil:
 		return nil, errors.Join(err, ctx.Err())
 	case err != nil:

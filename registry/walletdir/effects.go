@@ -29,7 +29,7 @@ func (e OperationEffects) HasRemoval() bool {
 	return slices.ContainsFunc(e, func(e OperationEffect) bool { return e.Loss })
 }
 
-// HasUnknownStrand reports whether an effect concerns an unknown strand, which StrandInventory.Fetch might identify.
+// HasUnknownStrand reports whether an effect concerns an unknown strand, which StrandInventory.FetchPrivateStrands might identify.
 func (e OperationEffects) HasUnknownStrand() bool {
 	return slices.ContainsFunc(e, func(e OperationEffect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
 }

@@ -26,7 +26,7 @@ type StrandInventory struct {
 
 	dir     wallet.Dir
 	strands map[registry.Digest]registry.Disclosure
-	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until Fetch has succeeded
+	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until FetchPrivateStrands has succeeded
 
 	upperCase bool // write country codes in upper case in effects
 }
@@ -50,9 +50,9 @@ func (inv *StrandInventory) add(strands []registry.Disclosure) {
 	}
 }
 
-// Fetch fetches the private strands from the registry, unless it has already done so. rotationKey must be current. New
+// FetchPrivateStrands fetches the private strands from the registry, unless it has already done so. rotationKey must be current. New
 // strands are saved in the wallet directory if possible.
-func (inv *StrandInventory) Fetch(ctx context.Context, c *client.Client, rotationKey jws.Signer) error {
+func (inv *StrandInventory) FetchPrivateStrands(ctx context.Context, c *client.Client, rotationKey jws.Signer) error {
 	if inv.stated != nil {
 		return nil
 	}
@@ -81,10 +81,10 @@ func (inv *StrandInventory) signed(digest registry.Digest) bool {
 		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })
 }
 
-// IsFetched reports whether Fetch has succeeded.
+// IsFetched reports whether FetchPrivateStrands has succeeded.
 func (inv *StrandInventory) IsFetched() bool { return inv.stated != nil }
 
-// IsComplete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
+// IsComplete reports whether FetchPrivateStrands has succeeded, and has returned every current strand that this device knows.
 func (inv *StrandInventory) IsComplete() bool {
 	return inv.stated != nil && !slices.ContainsFunc(inv.CurrentStrands(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]
@@ -92,8 +92,8 @@ func (inv *StrandInventory) IsComplete() bool {
 	})
 }
 
-// All returns every known strand, sorted by name.
-func (inv *StrandInventory) All() []registry.Disclosure {
+// KnownStrands returns every known strand, sorted by name.
+func (inv *StrandInventory) KnownStrands() []registry.Disclosure {
 	return slices.SortedFunc(maps.Values(inv.strands), func(a, b registry.Disclosure) int {
 		return cmp.Or(strings.Compare(a.Strand.ID, b.Strand.ID), cmp.Compare(a.Digest, b.Digest))
 	})
@@ -105,10 +105,10 @@ func (inv *StrandInventory) CurrentStrands() []registry.Disclosure {
 }
 
 func (inv *StrandInventory) among(digests []registry.Digest) []registry.Disclosure {
-	return slices.DeleteFunc(inv.All(), func(d registry.Disclosure) bool { return !slices.Contains(digests, d.Digest) })
+	return slices.DeleteFunc(inv.KnownStrands(), func(d registry.Disclosure) bool { return !slices.Contains(digests, d.Digest) })
 }
 
-// FetchedStrand returns a strand's entry in the registry's response to Fetch.
+// FetchedStrand returns a strand's entry in the registry's response to FetchPrivateStrands.
 func (inv *StrandInventory) FetchedStrand(digest registry.Digest) (s wire.Strand, ok bool) {
 	s, ok = inv.stated[digest]
 	return s, ok

@@ -15,15 +15,15 @@ import (
 
 // This file decides which notices a holder gets after a periodic check of the record, and when to send reminders.
 
-// The values of Notice.Event.
+// The values of HolderNotice.Event.
 const (
 	EventChanged   = "changed"   // the record was changed without this wallet
 	EventUnchecked = "unchecked" // the check fails, so a theft would go unnoticed
 	EventTest      = "test"
 )
 
-// Notice is a message to the holder about a check of the record.
-type Notice struct {
+// HolderNotice is a message to the holder about a check of the record.
+type HolderNotice struct {
 	Event     string
 	Subject   string
 	Lines     []string
@@ -35,8 +35,8 @@ type Notice struct {
 // NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
 // erasure. The advice function returns the closing lines, which tell the holder what to do about these operations.
 func NoticeOfChanges(id registry.ID, news wallet.News, inv *StrandInventory, now time.Time,
-	advice func(ops []string) []string) Notice {
-	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
+	advice func(ops []string) []string) HolderNotice {
+	n := HolderNotice{Event: EventChanged, Subject: "Your data passport was changed"}
 	if news.Erasure {
 		n.Subject = "Your data passport was erased"
 		n.about = []string{"erasure"}
@@ -79,16 +79,16 @@ func formatTimeLeft(d time.Duration) string {
 // reminder every day.
 const remindAfter = 20 * time.Hour
 
-// Monitor decides when to notify a holder about the checks of a record. It stores its state in the wallet directory.
-type Monitor struct {
+// RecordMonitor decides when to notify a holder about the checks of a record. It stores its state in the wallet directory.
+type RecordMonitor struct {
 	Dir    wallet.Dir
 	Record registry.ID
 	Now    time.Time
 	Grace  time.Duration // how long checks may fail with temporary errors before the holder is notified
-	Notify func(Notice) error
+	Notify func(HolderNotice) error
 }
 
-// checkState is the content of a Monitor's state file.
+// checkState is the content of a RecordMonitor's state file.
 type checkState struct {
 	V            int       `json:"v"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
@@ -97,12 +97,12 @@ type checkState struct {
 }
 
 // RecordSuccess records a check that found no changes.
-func (m Monitor) RecordSuccess() error {
+func (m RecordMonitor) RecordSuccess() error {
 	return m.update(func(s *checkState, _ bool) error { *s = checkState{}; return nil })
 }
 
 // ReportChanges sends a notice of changes, unless the same changes were reported recently.
-func (m Monitor) ReportChanges(n Notice) error {
+func (m RecordMonitor) ReportChanges(n HolderNotice) error {
 	return m.update(func(s *checkState, _ bool) error {
 		s.FailingSince = time.Time{}
 		return m.notify(s, n)
@@ -111,7 +111,7 @@ func (m Monitor) ReportChanges(n Notice) error {
 
 // ReportFailure sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until checks
 // have failed for Grace.
-func (m Monitor) ReportFailure(cause error) error {
+func (m RecordMonitor) ReportFailure(cause error) error {
 	return m.update(func(s *checkState, remembers bool) error {
 		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
 			s.FailingSince = m.Now
@@ -127,14 +127,14 @@ func (m Monitor) ReportFailure(cause error) error {
 
 		lines := []string{fmt.Sprintf("The check of %s has been failing since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
 			"Until it works again, you are not told of a theft. Look at your passport in your wallet."}
-		return m.notify(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
+		return m.notify(s, HolderNotice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
 			about: []string{string(kind)}, Lines: append(lines, errtag.Hints(cause)...)})
 	})
 }
 
 // notify sends a notice, unless it was sent recently. It records the notice only if m.Notify succeeds, so that the next check
 // retries a failed notice.
-func (m Monitor) notify(s *checkState, n Notice) error {
+func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
 	if age := m.Now.Sub(s.ToldAt); !untold && age >= 0 && age < remindAfter {
 		return nil
@@ -149,7 +149,7 @@ func (m Monitor) notify(s *checkState, n Notice) error {
 
 // update loads the state, passes it to the change function, and saves it. A file error must not suppress notices. After such an
 // error, the function is therefore still called, with an empty state and with "remembers" set to false.
-func (m Monitor) update(change func(s *checkState, remembers bool) error) error {
+func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: FileFormatVersion}
 	err := Read(path, &s)

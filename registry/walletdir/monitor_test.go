@@ -12,26 +12,30 @@ import (
 )
 
 // The monitor reports a change or an invalid proof at once, and an outage after the grace period. It then sends daily reminders.
-func TestMonitorNotifications(t *testing.T) {
+func TestMonitorReportsChangesAndOutages(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(1_795_000_000, 0)
 	notices := 0
-	m := Monitor{
+	m := RecordMonitor{
 		Dir:    wallet.Dir(t.TempDir()),
 		Record: registry.NewID("xz", registry.OpIDOf([32]byte{1})),
 		Grace:  6 * time.Hour,
-		Notify: func(Notice) error {
+		Notify: func(HolderNotice) error {
 			notices++
 			return nil
 		},
 	}
 
 	// The possible results of checking the passport.
-	passed := Monitor.RecordSuccess
-	unreachable := func(m Monitor) error { return m.ReportFailure(registry.Errorf(registry.Unavailable, "no answer")) }
-	unverifiable := func(m Monitor) error { return m.ReportFailure(registry.Errorf(registry.Unverifiable, "rewritten")) }
-	changed := func(ops ...string) func(Monitor) error {
-		return func(m Monitor) error { return m.ReportChanges(Notice{about: ops}) }
+	passed := RecordMonitor.RecordSuccess
+	unreachable := func(m RecordMonitor) error {
+		return m.ReportFailure(registry.Errorf(registry.Unavailable, "no answer"))
+	}
+	unverifiable := func(m RecordMonitor) error {
+		return m.ReportFailure(registry.Errorf(registry.Unverifiable, "rewritten"))
+	}
+	changed := func(ops ...string) func(RecordMonitor) error {
+		return func(m RecordMonitor) error { return m.ReportChanges(HolderNotice{about: ops}) }
 	}
 
 	// The steps build on each other. The outage that begins in hour 7 is reported 6 hours later, and a reminder follows 24 hours
@@ -39,7 +43,7 @@ func TestMonitorNotifications(t *testing.T) {
 	for _, step := range []struct {
 		name        string
 		hour        time.Duration
-		check       func(Monitor) error
+		check       func(RecordMonitor) error
 		wantNotices int
 	}{
 		{name: "a short outage", hour: 0, check: unreachable, wantNotices: 0},

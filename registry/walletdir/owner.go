@@ -49,7 +49,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 
 	_, wrong := registry.ParseID(string(o.Passport))
 	if wrong != nil && (o.Passport != "" || o.Ready()) {
-		return o, DamagedError(path, wrong)
+		return o, DamagedFileError(path, wrong)
 	}
 	return o, nil
 }
@@ -57,8 +57,8 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 // Ready reports whether the wallet's set-up is complete, which means that the passport lists the device's keys.
 func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
 
-// CheckReady returns an error of kind Invalid if the wallet directory has no passport to open.
-func (o Owner) CheckReady(dir wallet.Dir) error {
+// CheckSetUp returns an error of kind Invalid if the wallet directory has no passport to open.
+func (o Owner) CheckSetUp(dir wallet.Dir) error {
 	switch {
 	case o.Ready():
 		return nil

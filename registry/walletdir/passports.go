@@ -80,7 +80,7 @@ func ListPassports(dir wallet.Dir) (list []*PassportSummary, skippedFiles error)
 	all := byID{}
 	for _, path := range jsonFiles(dir, "proofs") {
 		if err := all.readProof(path); err != nil {
-			skippedFiles = errors.Join(skippedFiles, DamagedError(path, err))
+			skippedFiles = errors.Join(skippedFiles, DamagedFileError(path, err))
 		}
 	}
 	for _, path := range jsonFiles(dir, "passports") {
@@ -148,7 +148,7 @@ func (all byID) readSent(path string) error {
 	}
 	op, err := registry.ReplayOperation([]byte(sent.Operation))
 	if err != nil {
-		return DamagedError(path, err)
+		return DamagedFileError(path, err)
 	}
 	all.saw(op)
 	all.of(op.ID).Registry = sent.Registry

@@ -47,7 +47,7 @@ func WriteUnsignedChange(ctx context.Context, path string, c *client.Client, inv
 	if _, f.History, err = c.Replay(ctx, draft.ID); err != nil {
 		return err
 	}
-	for _, d := range inv.All() {
+	for _, d := range inv.KnownStrands() {
 		f.Strands = append(f.Strands, d.Text)
 		f.Names[d.Strand.Provider] = inv.ProviderName(d.Strand)
 	}
@@ -79,7 +79,7 @@ func ParseUnsignedChange(fileName string, text []byte) (u UnsignedChange, err er
 
 	op, err := registry.ParseOperation([]byte(f.Draft))
 	if err != nil {
-		return u, DamagedError(fileName, err)
+		return u, DamagedFileError(fileName, err)
 	}
 	history, err := client.ReplayEntries(op.ID, f.Policy, f.History)
 	if err != nil {
@@ -93,7 +93,7 @@ func ParseUnsignedChange(fileName string, text []byte) (u UnsignedChange, err er
 	for _, text := range f.Strands {
 		d, err := registry.ParseDisclosure(text)
 		if err != nil {
-			return u, DamagedError(fileName, err)
+			return u, DamagedFileError(fileName, err)
 		}
 		strands = append(strands, d)
 	}

@@ -27,7 +27,7 @@ func Read(path string, into any) error {
 		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return DamagedError(path, err)
+		return DamagedFileError(path, err)
 	}
 	return nil
 }
@@ -47,11 +47,11 @@ func ReadJSONStreaming(path string, into any, versionField *int) error {
 	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
 		return cause
 	}
-	return DamagedError(path, err)
+	return DamagedFileError(path, err)
 }
 
-// DamagedError returns the error for a file that cannot be parsed. Its kind is Invalid.
-func DamagedError(path string, cause error) error {
+// DamagedFileError returns the error for a file that cannot be parsed. Its kind is Invalid.
+func DamagedFileError(path string, cause error) error {
 	return registry.Errorf(registry.Invalid, "%s is damaged: %v: restore it from a backup, or move it away", path, cause)
 }
 

@@ -6,7 +6,7 @@ import (
 )
 
 // A cursor is written as TIMELINE.NUMBER or NUMBER. It stores the number plus one, so that the zero value is "start".
-func TestCursor(t *testing.T) {
+func TestCursorCanBeFormattedAndParsed(t *testing.T) {
 	t.Parallel()
 	cases := map[string]Cursor{
 		"start":                 {},
@@ -38,7 +38,7 @@ func TestCursor(t *testing.T) {
 }
 
 // Cursors are ordered by timeline number and then by position, with "start" before all others.
-func TestCursorBefore(t *testing.T) {
+func TestCursorsAreOrderedByTimelineThenPosition(t *testing.T) {
 	t.Parallel()
 	order := []Cursor{{}, CursorAt(0, 0), CursorAt(0, 9), CursorAt(1, 0), CursorAt(1, 5), CursorAt(2, 3)}
 	for i, c := range order {

@@ -204,7 +204,7 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 	err := p.Err()
 	if unread != "" {
 		err.Detail = unread
-		err.Cause = cause.FromHTTPStatus(status).Err()
+		err.Cause = cause.FromHTTPStatus(status).ErrorOrNil()
 	}
 	err.RequestID = cmp.Or(httpheader.ParseRequestID(header), err.RequestID)
 	return err

@@ -89,7 +89,7 @@ func TestErrorRoundTripsThroughProblemDocument(t *testing.T) {
 	}
 }
 
-func TestErrorToHTTPStatusMapping(t *testing.T) {
+func TestErrorKindDeterminesHTTPStatus(t *testing.T) {
 	t.Parallel()
 	if p := wire.ProblemOf(errors.New("pebble: /var/lib is on fire")); p.Status != 500 || p.Detail != "" {
 		t.Errorf("unknown error: got %+v, want 500 without detail", p)

@@ -160,11 +160,11 @@ func TestTokenIsNotRequestedFromUnverifiedProvider(t *testing.T) {
 
 	// The provider's record cannot be verified.
 	g.Aud = s.vault.ID
-	s.SetFault(s.vault.ID, gatetest.RespondNotFoundWithoutProof)
+	s.SetLookupFault(s.vault.ID, gatetest.RespondNotFoundWithoutProof)
 	s.wantReason(grant.Unverifiable, errOf(s.accept(&g)))
 
 	// The provider is suspended.
-	s.SetFault(s.vault.ID, nil)
+	s.SetLookupFault(s.vault.ID, nil)
 	s.vault.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.ProviderInactive, errOf(s.accept(&g)))
 	if asked.Load() {

@@ -20,7 +20,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")
 	bob := s.NewPassport()
-	attestation := telecom.Attest(s.alice)
+	attestation := telecom.AttestMobileNumber(s.alice)
 	asked := defaultAsk()
 	asked.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))
@@ -44,10 +44,10 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 
 	// A link that is missing, not signed by an attestor, forged or expired.
 	s.wantReason(company.WrongAnswer, accept())
-	s.wantReason(grant.AttestorInactive, accept(s.shop.Attest(s.alice).Show()))
+	s.wantReason(grant.AttestorInactive, accept(s.shop.AttestMobileNumber(s.alice).Show()))
 	forger := telecom
 	forger.Signer.Key = testkit.Key()
-	s.wantReason(grant.FalseLink, accept(forger.Attest(s.alice).Show()))
+	s.wantReason(grant.FalseLink, accept(forger.AttestMobileNumber(s.alice).Show()))
 
 	old := attestation.Attested
 	old.Iat, old.Exp = old.Iat-60, old.Iat-30
@@ -63,7 +63,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	asked.Permission = grant.Permission{Purpose: gatetest.Purpose}
 	asked.Links[0].Claims = []string{"phone_number"}
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))
-	alone := showing(telecom.Attest(bob).Text())
+	alone := showing(telecom.AttestMobileNumber(bob).Text())
 	alone.Paths = nil
 	s.wantReason(grant.NotYours, errOf(bob.SessionAt(s.vault).Deposit(t.Context(), rogue.Must(alone.Sign(bob.Grant))))) // Bob has no folder
 

@@ -90,8 +90,8 @@ func TestOfferWithIdentityLinkRequiresValidAttestation(t *testing.T) {
 
 	// Try no link, a link signed by the shop (which is not an attestor), and a valid link.
 	s.wantReason(company.WrongAnswer, errOf(accept()))
-	s.wantReason(grant.AttestorInactive, errOf(accept(s.shop.Attest(s.alice).Show())))
-	access, err := accept(telecom.Attest(s.alice).Show())
+	s.wantReason(grant.AttestorInactive, errOf(accept(s.shop.AttestMobileNumber(s.alice).Show())))
+	access, err := accept(telecom.AttestMobileNumber(s.alice).Show())
 	s.noError(err)
 	if access.Link(grant.LinkMobile).Iss != telecom.ID {
 		t.Errorf("mobile link: got %+v, want one of %s", access.Link(grant.LinkMobile), telecom.ID)

@@ -292,11 +292,11 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	}
 
 	// The shop's registry is down, then returns unverifiable responses, and then recovers.
-	s.SetFault(s.shop.ID, gatetest.RespondUnavailable)
+	s.SetLookupFault(s.shop.ID, gatetest.RespondUnavailable)
 	wantSignature("unchecked:country-unreachable")
-	s.SetFault(s.shop.ID, gatetest.RespondNotFoundWithoutProof)
+	s.SetLookupFault(s.shop.ID, gatetest.RespondNotFoundWithoutProof)
 	wantSignature("unchecked:unverifiable")
-	s.SetFault(s.shop.ID, nil)
+	s.SetLookupFault(s.shop.ID, nil)
 
 	wantSignature("valid:shop")
 

@@ -31,7 +31,7 @@ func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error)
 
 // A sign-in proves control of a passport. It must be for this shop and request, be current, and be signed by an active grant key,
 // here s.alice.Grant. An empty Ask requests no data.
-func TestSignInWithoutGrant(t *testing.T) {
+func TestSignInProvesControlOfPassport(t *testing.T) {
 	s := newScene(t)
 	g := s.alice.GiveGrant(s.vault, s.approval())
 	s.askToSignIn(grant.Ask{})
@@ -92,13 +92,13 @@ func TestSignInWithoutGrant(t *testing.T) {
 	// The shop is suspended, and then Alice's registry goes down.
 	s.shop.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
-	s.SetFault(s.alice.ID, gatetest.RespondUnavailable)
+	s.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
 // If the request also asks for data, the sign-in must name a valid grant. That grant must belong to the same passport and cover
 // the request, but may come from an earlier request.
-func TestSignInWithGrant(t *testing.T) {
+func TestSignInNeedsGrantIfDataIsRequested(t *testing.T) {
 	s := newScene(t)
 	earlier := s.alice.GiveGrant(s.vault, s.approval())
 	bob := s.NewPassport()
@@ -138,7 +138,7 @@ func TestSignInWithGrant(t *testing.T) {
 
 	showing := func(by gatetest.Organisation) *grant.Grant {
 		c := s.approval()
-		c.Links = []string{by.Attest(s.alice).Show()}
+		c.Links = []string{by.AttestMobileNumber(s.alice).Show()}
 		return s.alice.GiveGrant(s.vault, c)
 	}
 
@@ -169,15 +169,15 @@ func TestSignInRejectsRecentlyRemovedKey(t *testing.T) {
 		}
 	}
 
-	s.SetFault(s.shop.ID, neverPublishes())
+	s.SetLookupFault(s.shop.ID, neverPublishes())
 	s.noError(errOf(s.signIn(s.alice.Grant, nil)))
 
 	late, heldBack := s.LaggingNodeFault(true), neverPublishes()
 	s.alice.Keys = s.alice.Keys[1:]
 	s.alice.Update()
-	s.SetFault(s.shop.ID, nil)
-	s.SetFault(s.alice.ID, heldBack)
+	s.SetLookupFault(s.shop.ID, nil)
+	s.SetLookupFault(s.alice.ID, heldBack)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(s.alice.Grant, nil)))
-	s.SetFault(s.alice.ID, late)
+	s.SetLookupFault(s.alice.ID, late)
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 }

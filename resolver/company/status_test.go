@@ -35,7 +35,7 @@ func (s *scene) waitAnHour() {
 	s.AdvanceClock(0)
 }
 
-func TestGrantStatusWhenVaultHangs(t *testing.T) {
+func TestGrantIsPausedWhileVaultHangs(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		g := s.newAccess().Grant()
@@ -65,17 +65,17 @@ func TestGrantStatusWhenVaultHangs(t *testing.T) {
 	})
 }
 
-func TestGrantStatusWhenRegistryIsUnreachable(t *testing.T) {
+func TestRevocationIsDetectedWhilePassportLookupHangs(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		g := s.newAccess().Grant()
 		s.noError(errOf(s.alice.SessionAt(s.vault).Revoke(t.Context(), g.Name)))
 
-		s.World.SetFault(s.alice.ID, silence)
+		s.World.SetLookupFault(s.alice.ID, silence)
 		s.waitAnHour()
 		s.wantState(company.Ended, g)
 
-		s.World.SetFault(s.shop.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(s.shop.ID, gatetest.RespondUnavailable)
 		s.waitAnHour()
 		s.wantReason(grant.CountryUnreachable, errOf(s.company.Status(t.Context(), g)))
 	})

@@ -96,7 +96,7 @@ func queryAnyNode[V any](ctx context.Context, e *Explorer, c country,
 
 	results := make([]V, len(r.Nodes))
 	errs := make([]error, len(r.Nodes))
-	winner := stall.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, _ func()) (settled bool) {
+	winner := stall.TryNodesWithHedging(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, _ func()) (settled bool) {
 		node, err := client.New(r.Nodes[i], client.Options{Transport: r.Transport})
 		if err != nil {
 			errs[i] = err

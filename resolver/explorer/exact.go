@@ -66,7 +66,7 @@ func withOtherArticle(typed string) string {
 // sameName reports whether two names are equal, ignoring a leading "the", the legal form, full stops and commas.
 func sameName(a, b string) bool {
 	plain := func(name string) string {
-		words := strings.Fields(strings.NewReplacer(".", "", ",", " ").Replace(names.Fold(name)))
+		words := strings.Fields(strings.NewReplacer(".", "", ",", " ").Replace(names.FoldForSearch(name)))
 		return strings.TrimPrefix(strings.Join(names.WithoutLegalForm(words), " "), "the ")
 	}
 	return plain(a) == plain(b)

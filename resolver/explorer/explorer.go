@@ -79,8 +79,8 @@ var files embed.FS
 
 var pages = template.Must(template.New("").Funcs(TemplateFuncs).ParseFS(files, "pages/*.html"))
 
-// ServeStyle serves the pages' style sheet.
-func ServeStyle(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages/style.css") }
+// ServeStyleSheet serves the pages' style sheet.
+func ServeStyleSheet(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages/style.css") }
 
 func serveFile(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Cache-Control", "max-age=3600")
@@ -148,7 +148,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 		w.WriteHeader(http.StatusFound)
 		return nil
 	case route == "style.css":
-		ServeStyle(w, r)
+		ServeStyleSheet(w, r)
 		return nil
 	case route == "home.js": // for the server's home page, which also uses the style sheet
 		serveFile(w, r, "pages/home.js")
@@ -157,7 +157,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 
 	ctx, cancel := context.WithTimeout(r.Context(), deadline)
 	defer cancel()
-	p := visit{e, e.config.Clients.Source(r)}.page(ctx, route, r)
+	p := visit{e, e.config.Clients.Identify(r)}.page(ctx, route, r)
 	var body bytes.Buffer
 	if err := pages.ExecuteTemplate(&body, p.template+".html", p); err != nil {
 		return err

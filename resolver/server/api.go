@@ -286,7 +286,7 @@ func resolverRefusal(id registry.ID, err error) error {
 
 // miss counts a cache miss in the lookup of id against the client's rate limits. The error's kind is Quota.
 func (p *resolverRecords) miss(r *http.Request, id registry.ID) error {
-	from := p.resources.Limits.Source(r)
+	from := p.resources.Limits.Identify(r)
 	if p.misses == nil || from.Exempt {
 		return nil
 	}

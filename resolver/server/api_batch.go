@@ -112,7 +112,7 @@ func (b *fetchedBatch) fetch(i int) {
 		return
 	}
 
-	text := b.AppendLine(nil, b.IDs[i], b.lookups)
+	text := b.ResolveAndAppendLine(nil, b.IDs[i], b.lookups)
 	size := int64(len(text))
 	if b.buffered.Add(size) > int64(len(b.IDs)*bufferPerID) {
 		b.buffered.Add(-size)
@@ -133,7 +133,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 			if line.text == nil { // the line was not buffered: look it up again, usually from the cache
 				alone := *b.lookups
 				alone.batch = nil
-				out = b.AppendLine(out, b.IDs[i], alone)
+				out = b.ResolveAndAppendLine(out, b.IDs[i], alone)
 			}
 		})
 		out = append(out, line.text...)

@@ -58,7 +58,7 @@ func (p *resolverRecords) bundle(c *echo.Context) error {
 	}
 
 	limits := p.resources.Limits
-	answer := &lookup.Page{Body: b.JSON(), Memory: limit.Reservation{Budget: limits.Memory, From: limits.Source(r)}}
+	answer := &lookup.ThrottledPage{Body: b.JSON(), Memory: limit.Reservation{Budget: limits.Memory, From: limits.Identify(r)}}
 	defer answer.Memory.Release()
 	if err := answer.Memory.Resize(len(answer.Body)); err != nil {
 		return err

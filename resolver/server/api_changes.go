@@ -36,7 +36,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 	}
 
 	limits := p.resources.Limits
-	from := limits.Source(r)
+	from := limits.Identify(r)
 	if err := limits.Streams.Acquire(from, 1); err != nil {
 		return err
 	}
@@ -53,11 +53,11 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 	endWait()
 
 	// ServePage lets only a few requests build their pages at a time.
-	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.Page) error {
+	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.ThrottledPage) error {
 		changes, _ := p.Resolver.Changes(waiting, cursor)                       // does not block, since the wait has ended
 		limits.ChargeExtraRequests(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)
-		return out.Yield(ctx)
+		return out.PauseIfOverloaded(ctx)
 	})
 }
 

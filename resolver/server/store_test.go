@@ -36,7 +36,7 @@ func setOne([]byte) []byte { return []byte{1} }
 
 // A sweep deletes cached responses above a given age, but leaves the store's other shelves (kinds of data) alone. A store on a
 // full disk can be read, but not written.
-func TestCacheStoreHandlesExpiryAndFullDisk(t *testing.T) {
+func TestSweepDeletesOnlyExpiredAnswers(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
 	open := func(reserve uint64) *store {
@@ -73,7 +73,7 @@ func TestCacheStoreHandlesExpiryAndFullDisk(t *testing.T) {
 	}
 }
 
-func TestReadAndHealthCheckFailIfTableIsCorrupt(t *testing.T) {
+func TestCorruptTableMakesHealthCheckFail(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))

@@ -15,7 +15,7 @@ import (
 
 // LogLagGauge returns a gauge of each followed log's lag. Pass resolver.Resolver.FollowLag as lags.
 func LogLagGauge(lags func() map[registry.Country]time.Duration) metric.CollectorFunc {
-	return func(s metric.Scrape) {
+	return func(s metric.SampleWriter) {
 		for country, lag := range lags() {
 			s.Gauge("dcann_resolver_follow_lag_seconds",
 				"Time since the log of a followed country was last read and verified to its end.",
@@ -49,7 +49,7 @@ func (m *TransportMetrics) AddSource(source TransportStatsFunc) {
 	m.sources = append(m.sources, source)
 }
 
-func (m *TransportMetrics) collect(s metric.Scrape) {
+func (m *TransportMetrics) collect(s metric.SampleWriter) {
 	const hedgesHelp = "Hedged requests, by kind: a copy of a stalled request, or an attempt at a further URL beside a slow one."
 	for country, stats := range m.total() {
 		s.Counter("dcann_resolver_hedges_total", hedgesHelp, uint64(stats.Copies), "country", string(country), "kind", "copy")

@@ -151,7 +151,7 @@ func BenchmarkWatch(t *testing.B) {
 	}
 	b.ReportMetric(slowest.Seconds(), "slowest-removal-s")
 	b.ReportMetric(firstRound.Seconds(), "first-round-s")
-	b.ReportMetric(float64(rogue.Must(long.PeakMemory()))/1e6, "peak-MB")
+	b.ReportMetric(float64(rogue.Must(long.PeakMemoryBytes()))/1e6, "peak-MB")
 	long.Stop(os.Interrupt)
 
 	// The baseline program reuses the first round's state file, so this measures a later round, not a first one.

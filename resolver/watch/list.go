@@ -112,7 +112,7 @@ func (w *Watch) checkList() error {
 			w.env.Logf("WARNING: the changed list cannot be read, so its last version is still watched: %v", err)
 		} else {
 			l.replace(list, soon)
-			w.env.Logf("the list has changed: watching %s", text.Plural(len(list.Items), "identifier", "identifiers"))
+			w.env.Logf("the list has changed: watching %s", text.CountWithNoun(len(list.Items), "identifier", "identifiers"))
 		}
 	}
 

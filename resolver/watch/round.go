@@ -166,7 +166,7 @@ func (w *Watch) LastRoundError() error {
 			"add it to --trust, or use --zone", round.untrusted, len(w.list.rows)))
 	}
 	if w.list.malformed > 0 {
-		lines := text.Plural(w.list.malformed, "line of the list has", "lines of the list have")
+		lines := text.CountWithNoun(w.list.malformed, "line of the list has", "lines of the list have")
 		problems = append(problems, lines+" a malformed identifier")
 	}
 

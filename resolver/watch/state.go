@@ -52,7 +52,7 @@ func (w *Watch) openStore(state StateFileConfig) (err error) {
 	if w.store, err = recorddiff.Open(path); err != nil {
 		return err
 	}
-	w.env.Logf("watching %s; the last answers are in %s", text.Plural(len(w.list.rows), "identifier", "identifiers"), path)
+	w.env.Logf("watching %s; the last answers are in %s", text.CountWithNoun(len(w.list.rows), "identifier", "identifiers"), path)
 
 	if w.shared != "" {
 		now := w.env.Now()

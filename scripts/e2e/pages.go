@@ -19,7 +19,7 @@ const (
 	InstallingPage = "docs/installing.md"
 	// UnitsPage continues InstallingPage, and the same script runs its commands.
 	UnitsPage = "docs/reference/units.md"
-	// BackupsPage needs three servers and a bucket. TestBackupsPage runs its commands.
+	// BackupsPage needs three servers and a bucket. TestBackupInstructionsWorkAsDocumented runs its commands.
 	BackupsPage = "docs/backups.md"
 	// ContainersPage needs a release and a container engine. The suite "containers" runs its commands.
 	ContainersPage = "docs/guides/containers.md"

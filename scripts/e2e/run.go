@@ -58,9 +58,9 @@ func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 	return p, ready.HTTP
 }
 
-// Serve starts a dcann server, and returns its base URL once it is ready. When the test ends, the server gets SIGTERM, and must
+// StartDcannServer starts a dcann server, and returns its base URL once it is ready. When the test ends, the server gets SIGTERM, and must
 // exit without an error.
-func Serve(t *testing.T, dir string, env []string, args ...string) string {
+func StartDcannServer(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
 	p, url := StartServer(t, Command(dir, env, proc.DcannBinaryPath(t), args...))
 	t.Cleanup(func() {
@@ -75,7 +75,7 @@ func Serve(t *testing.T, dir string, env []string, args ...string) string {
 func StartNode(t *testing.T) (url, dataDir string) {
 	t.Helper()
 	dataDir = filepath.Join(t.TempDir(), "d")
-	return Serve(t, "", nil, "serve", "--dev", "--country", "xz", "--data", dataDir, "--http", "127.0.0.1:0", "--admin", "off"), dataDir
+	return StartDcannServer(t, "", nil, "serve", "--dev", "--country", "xz", "--data", dataDir, "--http", "127.0.0.1:0", "--admin", "off"), dataDir
 }
 
 // AwaitLog waits until the server log of p matches a pattern, and returns the match and its groups.

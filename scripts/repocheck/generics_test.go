@@ -6,7 +6,7 @@ import (
 )
 
 // Go recompiles otter's generic code in every package that can reach the type otter.Cache, even through a private field.
-func TestNoPackageUsesOtterCacheTypeDirectly(t *testing.T) {
+func TestOtterCacheIsNeverReferencedDirectly(t *testing.T) {
 	t.Parallel()
 	inspectSource(t, []string{"apps", "cmd", "federation", "internal", "node", "registry", "resolver"}, func(file string, n ast.Node) {
 		selector, ok := n.(*ast.SelectorExpr)

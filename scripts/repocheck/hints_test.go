@@ -61,7 +61,7 @@ func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.No
 
 // Messages in the libraries must not mention dcann's commands or flags, because other programs use the libraries too. Such advice
 // belongs in an error tag's hint.
-func TestLibraryMessagesMentionNoCLICommandOrFlag(t *testing.T) {
+func TestLibrariesDoNotMentionCommandsOrFlags(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)
 	inspectSource(t, taggingLibraries, func(file string, n ast.Node) {
@@ -72,7 +72,7 @@ func TestLibraryMessagesMentionNoCLICommandOrFlag(t *testing.T) {
 }
 
 // Each error tag's hint is a format string. It must match the arguments of every call that uses the tag.
-func TestErrorHintFormatStringsMatchArguments(t *testing.T) {
+func TestEachErrorHintUsesAllItsArguments(t *testing.T) {
 	t.Parallel()
 	hints := readHints(t)
 	unused := maps.Clone(hints)

@@ -40,7 +40,7 @@ type pkg struct {
 }
 
 // No package may have a vague name such as "util", and the packages that third parties import must not pull in heavy modules.
-func TestPackageNamingAndDependencyRules(t *testing.T) {
+func TestPackagesAvoidVagueNamesAndHeavyImports(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.RepoRoot())
 	if len(packages) < 10 {

@@ -21,8 +21,8 @@ var shippedSources = []string{
 // "A full disk" in docs/runbook.md. Its groups are the title, the path below docs, and the anchor.
 var pageMention = regexp.MustCompile(`(?:"([^"\\\n]+)\\?" in )?(?:\sdocs/|docs/|\s)((?:[a-z-]+/)*[a-z-]+\.md)\b(?:#([a-z0-9-]+))?`)
 
-// TestMentionedPagesExist checks that every manual page and section named in a message, help text, package or comment exists.
-func TestMentionedPagesExist(t *testing.T) {
+// TestCodeRefersOnlyToExistingManualPages checks that every manual page and section named in a message, help text, package or comment exists.
+func TestCodeRefersOnlyToExistingManualPages(t *testing.T) {
 	t.Parallel()
 	root := os.DirFS(e2e.RepoRoot())
 	mentions := 0

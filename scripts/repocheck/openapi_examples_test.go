@@ -54,7 +54,7 @@ func TestOpenAPIExamplesMatchTheirSchemas(t *testing.T) {
 		for _, body := range file.RequestAndResponseBodies(everyOperation) {
 			for name, value := range body.Examples {
 				checked++
-				if err := file.Validate(body, value); err != nil {
+				if err := file.ValidateBody(body, value); err != nil {
 					t.Errorf("%s: example %s of %s: %v", path, name, body.Pointer, err)
 				}
 			}

@@ -70,7 +70,7 @@ func TestRestoreOntoNewServersNeedsFewCommands(t *testing.T) {
 }
 
 // Every section of docs/runbook.md must be linked from an alert. This keeps procedures for planned work off that page. Released
-// alert rules link to the sections, so no section may be renamed. TestMentionedPagesExist checks the links.
+// alert rules link to the sections, so no section may be renamed. TestCodeRefersOnlyToExistingManualPages checks the links.
 func TestEveryRunbookSectionIsLinkedFromAnAlert(t *testing.T) {
 	t.Parallel()
 	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))

@@ -20,8 +20,8 @@ const (
 	PathToken     = PathIssuer + "token"
 )
 
-// AccountLinked is the error reason for an account that is already linked to another passport.
-const AccountLinked grant.Reason = "account-linked"
+// ReasonAccountAlreadyLinked is the error reason for an account that is already linked to another passport.
+const ReasonAccountAlreadyLinked grant.Reason = "account-linked"
 
 // BaseURLForDomain returns the scheme and host of an accredited domain.
 func BaseURLForDomain(domain string) string {

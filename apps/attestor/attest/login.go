@@ -30,10 +30,10 @@ type Client struct {
 	ahead     time.Duration // how far the attestor's clock is ahead of the local clock
 }
 
-// Discover fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor can
+// DiscoverAttestor fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor can
 // point its domain at any address, so the transport should block requests to internal hosts. Redirects are never followed. The
 // error's kind is NotFound or Unavailable.
-func Discover(ctx context.Context, attestorID registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
+func DiscoverAttestor(ctx context.Context, attestorID registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
 	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
 		"ask that attestor to send you the link as a file", attestorID, domain)
 	if domain == "" {
@@ -111,7 +111,7 @@ func (l *Login) owns(answer url.Values) bool {
 }
 
 // Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. It must be
-// given a signer for one of the passport's auth keys. The error has the reason AccountLinked, or the kind Forbidden or
+// given a signer for one of the passport's auth keys. The error has the reason ReasonAccountAlreadyLinked, or the kind Forbidden or
 // Unavailable.
 func (l *Login) Finish(ctx context.Context, callbackQuery url.Values, signer grant.Signer) (*grant.Attestation, error) {
 	a := l.attestor
@@ -134,8 +134,8 @@ func (l *Login) Finish(ctx context.Context, callbackQuery url.Values, signer gra
 	switch {
 	case err != nil:
 		return nil, err
-	case got.Reason == AccountLinked:
-		return nil, grant.Errorf(AccountLinked, "the attestor refuses: %.400q", got.Description)
+	case got.Reason == ReasonAccountAlreadyLinked:
+		return nil, grant.Errorf(ReasonAccountAlreadyLinked, "the attestor refuses: %.400q", got.Description)
 	case got.Attestation == "":
 		return nil, registry.Errorf(registry.Forbidden, "the attestor did not issue an identity link: %.400q",
 			cmp.Or(got.Description, got.Error))

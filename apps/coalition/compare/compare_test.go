@@ -95,7 +95,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-func TestPeriodAtUsesUTC(t *testing.T) {
+func TestPeriodBoundariesAreInUTC(t *testing.T) {
 	at := time.Date(2028, 1, 1, 0, 30, 0, 0, time.FixedZone("", 3600)) // still December in UTC
 
 	// Each value is the period's name and its first day. All three periods end at the next midnight UTC, which is 30 minutes

@@ -82,7 +82,7 @@ func TestEveryCallIsLoggedWithoutPrivateData(t *testing.T) {
 	})
 }
 
-func TestAccessLogThrottlesOnlyRejectedCalls(t *testing.T) {
+func TestOnlyRejectedCallsAreThrottledInAccessLog(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, lines := newLoggingFixture(t)
 		for range 70 {

@@ -26,7 +26,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	s.accreditForPhones()
 	alice := s.newBuyer(s.vault)
 	attestor := s.Attestor("telecom.example")
-	bob := s.newHolder(s.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
+	bob := s.newHolder(s.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.AttestMobileNumber(h.Passport).Text()} })
 	permission := s.admit(bob, "shop", "files", "phone")
 	s.admit(bob, "blog", "has-phone")
 
@@ -167,7 +167,7 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 		expect(403, permanentError("no-permission"))
 }
 
-func TestReadsAfterStrandMovesToAnotherVault(t *testing.T) {
+func TestStrandIsReadableAfterMovingToAnotherVault(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
 	to := s.Vault(unlimited)
@@ -254,7 +254,7 @@ func TestAppendFailsIfProviderRecordCannotBeVerified(t *testing.T) {
 	s.get(buyer.apiPath + "/records/purchase").expect(200)
 	s.get(filer.apiPath + "/files").expect(200)
 
-	s.World.SetFault(s.vault.ID, gatetest.RespondUnavailable)
+	s.World.SetLookupFault(s.vault.ID, gatetest.RespondUnavailable)
 	outage := temporaryError("country-unreachable")
 	s.send("shop", "POST "+buyer.apiPath+"/records/purchase", purchase("c", "2021-01"), "Idempotency-Key", "1").expect(503, outage)
 	s.send("shop", "POST "+filer.apiPath+"/files", "bill", "Idempotency-Key", "2").expect(503, outage)

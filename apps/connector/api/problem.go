@@ -68,14 +68,14 @@ func (c *call) problem(err error) ProblemDetails {
 	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
 		p.Reason = vault.Unreachable
 		p.Detail = "no answer came in time: try again later"
-		why = why.MoreSpecific(cause.Timeout)
+		why = why.PickMoreSpecific(cause.Timeout)
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
 		c.Log.Warn("an API request failed, because the connector's store is full or unavailable",
 			"route", c.r.Pattern, "request_id", requestlog.ID(c.w), "error", err)
 		p.Reason = vault.Unavailable
 		p.Detail = "the connector's store is full or does not answer: try again later"
 		if errors.Is(err, storage.ErrFull) {
-			why = why.MoreSpecific(cause.DiskFull)
+			why = why.PickMoreSpecific(cause.DiskFull)
 		}
 		if errors.Is(err, storage.ErrReadOnly) {
 			p.Detail = "the connector's database is read-only: check whether its disk is full"

@@ -56,7 +56,7 @@ type proxyFixture struct {
 func (p *proxyFixture) newCustomer() {
 	p.accreditForPhones()
 	attestor := p.Attestor("attestor.example")
-	p.customer = p.newHolder(p.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
+	p.customer = p.newHolder(p.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.AttestMobileNumber(h.Passport).Text()} })
 	p.put(p.customer, "purchase/2020-01.own.ndjson", purchase("a", "2020-01"))
 	p.put(p.customer, "purchase/2020-02.own.ndjson", purchase("b", "2020-02"))
 	if strings.Contains(p.route, "{shape}") {

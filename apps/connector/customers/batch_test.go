@@ -75,7 +75,7 @@ func newSubscribers(t *testing.T, rows storage.Rows) (*customers.Store, *time.Ti
 	return s, now, page
 }
 
-func TestBulkWorkUsesShortWriteTransactions(t *testing.T) {
+func TestBulkWritesAreSplitIntoShortTransactions(t *testing.T) {
 	ctx := t.Context()
 	rows := &meteredRows{Rows: newRows(t)}
 	s, now, page := newSubscribers(t, rows)
@@ -98,7 +98,7 @@ func TestBulkWorkUsesShortWriteTransactions(t *testing.T) {
 	check("the removal of old events", s.PruneEvents(ctx), 0)
 }
 
-func TestInterruptedFeedUpdateDuplicatesNoEvent(t *testing.T) {
+func TestInterruptedFeedPageDoesNotDuplicateEvents(t *testing.T) {
 	ctx := t.Context()
 	rows := &meteredRows{Rows: newRows(t)}
 	s, _, page := newSubscribers(t, rows)

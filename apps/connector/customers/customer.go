@@ -132,9 +132,9 @@ type Permission struct {
 // Expires returns the expiry time of the current grant.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DeleteBy returns the deadline for deleting the data read under a permission: the time at which the permission or the passport
+// DataDeletionDeadline returns the deadline for deleting the data read under a permission: the time at which the permission or the passport
 // ended, whichever was earlier, plus any promised retention period. It returns the zero time if neither has ended.
-func (p *Permission) DeleteBy() time.Time {
+func (p *Permission) DataDeletionDeadline() time.Time {
 	end := p.Closed
 	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {
 		end = p.Ended

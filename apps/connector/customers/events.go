@@ -68,7 +68,7 @@ func (c *account) raise(kind EventType, p *Permission) {
 
 	e := Event{idPrefix + timeKey(time.UnixMicro(last)), kind, t.now, EventData{Customer: c.Passport}}
 	if p != nil {
-		e.Data = EventData{c.Passport, p.ID, p.Scopes, p.Offer, p.Expires(), p.Reason, p.DeleteBy()}
+		e.Data = EventData{c.Passport, p.ID, p.Scopes, p.Offer, p.Expires(), p.Reason, p.DataDeletionDeadline()}
 		if p.State.Ended() {
 			e.Data.Expires = time.Time{}
 		}

@@ -161,7 +161,7 @@ func (p *person) timer() (next time.Time) {
 func (c *account) due(p *Permission) time.Time {
 	switch {
 	case p.State.Ended():
-		return p.DeleteBy().Add(c.t.options.Retention)
+		return p.DataDeletionDeadline().Add(c.t.options.Retention)
 	case p.Overdue:
 		return time.Time{}
 	case p.Warned:

@@ -15,7 +15,7 @@ import (
 // PruneEvents removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered events, and
 // the next run resumes at that point, even after the store is reopened.
 func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ctx := t.Context()
 		rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		defer rows.Close()

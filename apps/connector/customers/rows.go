@@ -138,7 +138,7 @@ func (t *tx) putChanged(key string, v any) {
 
 // scan returns at most limit rows that have the prefix. It starts after the key prefix+after.
 func scan[T any](t *tx, prefix, after string, limit int) []storage.KeyValue[T] {
-	return storage.Scan[T](&t.Txn, prefix, after, "", limit)
+	return storage.ScanRows[T](&t.Txn, prefix, after, "", limit)
 }
 
 // keySegments returns the distinct path segments that directly follow prefix in the row keys. It reads one row per segment.

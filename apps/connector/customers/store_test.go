@@ -81,7 +81,7 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 }
 
 // A cursor is too old if an event after it has been pruned, because the reader would miss that event.
-func TestCursorIsRejectedIfLaterEventsWerePruned(t *testing.T) {
+func TestCursorExpiresWhenUnreadEventsArePruned(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
 	*now = now.Add(customers.DefaultEventRetention - 90*time.Minute) // the first two events have expired
@@ -101,7 +101,7 @@ func TestCursorIsRejectedIfLaterEventsWerePruned(t *testing.T) {
 
 // The feed page revokes grant 1, and reports changed data for grants 1 and 2. It must take effect only if it comes from the
 // grants' vault, did(0).
-func TestApplyFeedPage(t *testing.T) {
+func TestFeedPageIsAppliedOnlyIfVaultMatches(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
@@ -124,7 +124,7 @@ func TestApplyFeedPage(t *testing.T) {
 	}
 }
 
-func TestWebhookIsQueuedIfApplicationIsConfiguredElsewhere(t *testing.T) {
+func TestWebhookIsQueuedForApplicationOfAnotherConnector(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))

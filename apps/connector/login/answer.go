@@ -82,7 +82,7 @@ func (p *Provider) burn(r *http.Request, id string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // finish even if the holder closes the page
 	defer cancel()
-	limited := p.burns.Take(p.config.Clients.Source(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0
+	limited := p.burns.Take(p.config.Clients.Identify(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0
 	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // signed responses bypass the limit
 		return nil
 	}

@@ -54,7 +54,7 @@ func TestInvalidWalletResponsesAreRejected(t *testing.T) {
 		s.expectErrorRedirect(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
 
-	s.SetFault(s.alice.ID, gatetest.RespondUnavailable)
+	s.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
 	s.expectErrorRedirect(b.send(approvalURL(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
 	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
 		t.Errorf("refused answers have left the rows %q, want none", rows)
@@ -197,7 +197,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 }
 
 // Both scopes cover the same data under the same grant, but only "address" has the action Subscribe.
-func TestSubscriptionRequiresScopeWithSubscribeAction(t *testing.T) {
+func TestSubscriptionIsCreatedOnlyIfScopeAllowsIt(t *testing.T) {
 	s := newFixture(t)
 	subscribing := scope()
 	subscribing.Actions = []grant.Action{grant.Read, grant.Subscribe}

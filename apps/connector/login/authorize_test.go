@@ -117,7 +117,7 @@ func TestWalletChooserRequiresHTTPSAndRemembersLastChoice(t *testing.T) {
 	s.expectResponse(b.chooseWallet(page, "http://localhost:8"), 400, `role="alert"`)
 }
 
-func TestNewRejectsInvalidConfig(t *testing.T) {
+func TestInvalidLoginConfigIsRejected(t *testing.T) {
 	s := newFixture(t)
 	good := s.config
 	tests := map[string]func(*login.Config){

@@ -81,7 +81,7 @@ func TestUnknownScopesAreIgnoredAndLogged(t *testing.T) {
 	}
 }
 
-func TestFormPostResponseMode(t *testing.T) {
+func TestLoginResponseCanBeSentAsFormPost(t *testing.T) {
 	s := newFixture(t)
 	const state = `"><b>&`
 

@@ -138,7 +138,7 @@ func (s *fixture) setApplications(applications ...customers.Application) {
 func (s *fixture) restart() {
 	s.provider = rogue.Must(login.New(s.config))
 	s.mux = http.NewServeMux()
-	s.provider.Mount(s.mux)
+	s.provider.RegisterRoutes(s.mux)
 }
 
 func (s *fixture) advanceClock(d time.Duration) { s.clockOffset.Add(int64(d)) }

@@ -119,7 +119,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 		if inBackground(r) {
 			return &pageError{http.StatusForbidden, "background", ""}
 		}
-		if wait := p.pages.Take(p.config.Clients.Source(r), 1, p.now()); wait > 0 {
+		if wait := p.pages.Take(p.config.Clients.Identify(r), 1, p.now()); wait > 0 {
 			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))
 			return &pageError{http.StatusTooManyRequests, "tooMany", ""}
 		}

@@ -81,8 +81,8 @@ func New(c Config) (*Provider, error) {
 		burns: limit.NewRateLimiter(burnRate, burnBurst), allBurns: limit.NewTokenBuckets[struct{}](allBurnRate, allBurnBurst)}, nil
 }
 
-// Mount adds the provider's routes, all of which are below the issuer's path.
-func (p *Provider) Mount(mux *http.ServeMux) {
+// RegisterRoutes adds the provider's routes, all of which are below the issuer's path.
+func (p *Provider) RegisterRoutes(mux *http.ServeMux) {
 	base := p.issuer.Path
 	library := http.StripPrefix(base, op.RegisterServer(server{p: p}, op.Endpoints{
 		Token: op.NewEndpoint(pathToken), Userinfo: op.NewEndpoint(pathUserinfo), JwksURI: op.NewEndpoint(pathKeys),

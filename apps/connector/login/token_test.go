@@ -252,7 +252,7 @@ func TestSigningKeysRotateAndSurviveRestart(t *testing.T) {
 	}
 }
 
-func TestRotateKeysInvalidatesOldKeysOnAllConnectors(t *testing.T) {
+func TestKeyRotationInvalidatesOldKeysOnAllConnectors(t *testing.T) {
 	s := newFixture(t)
 	other := rogue.Must(login.New(s.config))
 	oldKey := s.browser().send(issuer+"/keys", nil).json()["keys"].([]any)[0].(map[string]any)["kid"].(string)

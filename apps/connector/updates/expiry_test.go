@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestExpiryIsDelayedSevenDaysWhileVaultIsDown(t *testing.T) {
+func TestGrantExpiryIsPostponedWhileVaultIsDown(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -95,13 +95,13 @@ func TestWrongConnectorClockDoesNotExpireGrant(t *testing.T) {
 	})
 }
 
-func TestRevocationIsReportedAfterGateRestoreLosesGrant(t *testing.T) {
+func TestRevocationIsReportedEvenIfBackupLacksGrant(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		journal := filepath.Join(t.TempDir(), "revocations")
 		v := s.Vault(func(c *gate.Config) { c.Revocations = journal })
 		var backup bytes.Buffer
-		rogue.Must(0, v.Gate.Backup(s.Context(), &backup, true))
+		rogue.Must(0, v.Gate.WriteBackup(s.Context(), &backup, true))
 		h := s.newCustomer(v)
 		s.drain(v)
 

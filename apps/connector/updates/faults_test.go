@@ -47,14 +47,14 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 			}
 		}
 
-		s.World.SetFault(s.vault.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(s.vault.ID, gatetest.RespondUnavailable)
 		if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
 			t.Errorf("notice while the registry is down: got status %d, want 503 so that the gate retries", got)
 		}
 	})
 }
 
-func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
+func TestNoticeCannotTriggerConnectionToPrivateAddress(t *testing.T) {
 	t.Parallel()
 	s := newFixtureIn(gatetest.New(t))
 	s.start()
@@ -174,7 +174,7 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 		paused := s.newCustomer(s.vault, subscribe)
 		revoked := s.newCustomer(s.vault)
 		var backup bytes.Buffer
-		rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
+		rogue.Must(0, s.vault.Gate.WriteBackup(s.Context(), &backup, true))
 		lost := s.newCustomer(s.vault)
 		s.revoke(revoked)
 		s.drain(s.vault)
@@ -266,7 +266,7 @@ func (s *spyTx) Delete(key string) error {
 	return s.Tx.Delete(key)
 }
 
-func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
+func TestRepeatedCrashesDoNotLoseEvents(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)

@@ -95,7 +95,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 
 	s.rows = rows
 	s.webhook = application.URL
-	s.World.SetFault(gatetest.EventStreamPlaceholderID, func(w http.ResponseWriter, r *http.Request) {
+	s.World.SetLookupFault(gatetest.EventStreamPlaceholderID, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case answer := <-s.feed:
 			answer(w, r)
@@ -145,7 +145,7 @@ func (s *fixture) startOn(rows storage.Rows) *connector {
 			{
 				ID:            "shop",
 				WebhookURL:    s.webhook,
-				WebhookSecret: webhooks.NewSecret(),
+				WebhookSecret: webhooks.NewSigningSecret(),
 			},
 			{ID: "club"},
 		},
@@ -164,7 +164,7 @@ func (s *fixture) startOn(rows storage.Rows) *connector {
 		URL:       "https://shop.example/id",
 	}))
 
-	c.updater.Mount(c.mux)
+	c.updater.RegisterRoutes(c.mux)
 	s.public.Store(c.mux)
 	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Transport: s.transport, Log: log}))
 

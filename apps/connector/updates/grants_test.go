@@ -109,7 +109,7 @@ func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 
 // The old vault is down and cannot report the successor grants, so the connector must match them itself. It must not accept a
 // successor that widens the grant, or that replaces a revoked grant.
-func TestSuccessorGrantValidationWhenOldVaultIsDown(t *testing.T) {
+func TestSuccessorGrantIsValidatedWithoutOldVault(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
@@ -142,7 +142,7 @@ func TestSuccessorGrantValidationWhenOldVaultIsDown(t *testing.T) {
 	})
 }
 
-func TestRevokingUnseenSuccessorRevokesOriginalGrant(t *testing.T) {
+func TestGrantIsRevokedWithItsUnseenSuccessor(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		dead, next := s.Vault(nil), s.Vault(nil)
@@ -223,7 +223,7 @@ func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
 
 // The "expiring" event is raised some days before a grant ends, but only in the second half of the grant's lifetime. The holder
 // "h" has a grant for 90 days, and the holder "short" has one for 2 days. The clock advances to about day 1, 84, 91 and 151.
-func TestExpiringGrantRaisesEventsAndIsPruned(t *testing.T) {
+func TestGrantExpiryIsAnnouncedAndThenReported(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -254,7 +254,7 @@ func TestGrantIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 
 		// The holder removes the strand from the passport. The connector checks with the vault 90 seconds after the registry
 		// event.
-		h.SwapStrand(h.strand.Digest, "")
+		h.ReplaceStrand(h.strand.Digest, "")
 		s.announce(h.ID)
 		s.AdvanceClock(91 * time.Second)
 		if got := s.expectEvents(h, "granted", "suspended"); got.Reason != grant.StrandGone {
@@ -262,7 +262,7 @@ func TestGrantIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		}
 
 		// The holder adds the strand again.
-		h.SwapStrand("", h.strand.Digest)
+		h.ReplaceStrand("", h.strand.Digest)
 		s.stop()
 		s.AdvanceClock(61 * time.Minute) // the periodic recheck runs without a registry event
 		s.start()
@@ -366,7 +366,7 @@ func (s *fixture) token(h *holder) error {
 	return err
 }
 
-func TestCustomerRemovalDuringVaultOutage(t *testing.T) {
+func TestCustomerCanBeRemovedWhileVaultIsDown(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -392,7 +392,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s.start()
 
 		h := s.newHolder(s.vault)
-		link := s.Attestor("telecom.example").Attest(h.Passport)
+		link := s.Attestor("telecom.example").AttestMobileNumber(h.Passport)
 		c := h.grant.Content
 		c.Jti = ""
 		c.Links = []string{link.Text()}
@@ -407,7 +407,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s.awaitJobs() // the connector follows a country only after verifying a record from it
 
 		// Make jobs fail, so that the log has errors about this customer.
-		s.World.SetFault(h.ID, gatetest.RespondUnavailable)
+		s.World.SetLookupFault(h.ID, gatetest.RespondUnavailable)
 		s.announce(h.ID)
 		testkit.Eventually(t, "a job fails", func() bool { return s.updater.Stats().JobFailures > 1 })
 		s.stop()

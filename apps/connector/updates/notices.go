@@ -56,7 +56,7 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	}
 
 	now := time.Now()
-	wait = n.bySender.Take(n.config.Clients.Source(r), 1, now)
+	wait = n.bySender.Take(n.config.Clients.Identify(r), 1, now)
 	if wait == 0 {
 		wait = n.total.Take(struct{}{}, 1, now)
 	}

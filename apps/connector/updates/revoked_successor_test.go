@@ -45,12 +45,12 @@ func limitRate(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.Stat
 
 func badGateway(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
 
-func TestGrantRemainsValidIfMoveIsAbandonedDuringOutage(t *testing.T) {
+func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 	outages := map[string]func(*fixture, *holder){
-		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondUnavailable) },
-		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetFault(h.vault.ID, gatetest.RespondUnavailable) },
-		"silent registry":          func(s *fixture, h *holder) { s.World.SetFault(h.ID, staySilent) },
-		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondNotFoundWithoutProof) },
+		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetLookupFault(h.ID, gatetest.RespondUnavailable) },
+		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetLookupFault(h.vault.ID, gatetest.RespondUnavailable) },
+		"silent registry":          func(s *fixture, h *holder) { s.World.SetLookupFault(h.ID, staySilent) },
+		"lying registry":           func(s *fixture, h *holder) { s.World.SetLookupFault(h.ID, gatetest.RespondNotFoundWithoutProof) },
 		"rate limit":               func(_ *fixture, h *holder) { h.vault.SetHandler(http.HandlerFunc(limitRate)) },
 		"silent vault":             func(_ *fixture, h *holder) { h.vault.SetHandler(http.HandlerFunc(staySilent)) },
 	}
@@ -69,8 +69,8 @@ func TestGrantRemainsValidIfMoveIsAbandonedDuringOutage(t *testing.T) {
 					t.Fatal("no job is left to ask the old vault again")
 				}
 
-				s.World.SetFault(h.ID, nil)
-				s.World.SetFault(h.vault.ID, nil)
+				s.World.SetLookupFault(h.ID, nil)
+				s.World.SetLookupFault(h.vault.ID, nil)
 				h.vault.SetHandler(h.vault.Gate)
 				testkit.RetryUntilOKWithin(t, 2*time.Minute, testkit.ConditionAsErrorFunc("the job has ended", func() bool { return !s.hasEndGrantJob() }))
 				s.expectEvents(h, "granted")
@@ -80,7 +80,7 @@ func TestGrantRemainsValidIfMoveIsAbandonedDuringOutage(t *testing.T) {
 	}
 }
 
-func TestEndOfSuccessorGrantWhenOldVaultIsGone(t *testing.T) {
+func TestSuccessorRevocationIsReportedWithoutOldVault(t *testing.T) {
 	endings := map[string]func(*fixture){
 		"broken connection":       func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(hangUp)) },
 		"proxy without a gate":    func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(badGateway)) },

@@ -116,7 +116,7 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 	s.drain(s.vault)
 
 	var backup bytes.Buffer
-	rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
+	rogue.Must(0, s.vault.Gate.WriteBackup(s.Context(), &backup, true))
 	s.vault.Config.Rows = nil
 	s.vault.Config.Blobs = nil
 	s.CreateMissingStores(&s.vault.Config)
@@ -195,7 +195,7 @@ func TestRechecksOfPausedGrantsAreRateLimited(t *testing.T) {
 }
 
 // Hanging rechecks fill their whole lane. A job from the same vault's grant feed must still run.
-func TestHangingGrantChecksDoNotBlockGrantFeed(t *testing.T) {
+func TestGrantFeedIsProcessedWhileRechecksHang(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		paused := map[grant.Name]bool{}
@@ -252,7 +252,7 @@ func TestRoutineJobsPauseWhileHSMIsBusy(t *testing.T) {
 
 // After a routine grant check, the cached access is still usable without a registry lookup, even if the vault was down during the
 // check.
-func TestRoutineGrantCheckKeepsCachedAccess(t *testing.T) {
+func TestCachedAccessSurvivesRoutineGrantCheck(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, vaultDown := range []bool{false, true} {
 			s := newFixture(t)

@@ -83,8 +83,8 @@ func New(c Config) (*Updater, error) {
 	return n, nil
 }
 
-// Mount adds the public routes for notices, and for offers if there are any.
-func (n *Updater) Mount(mux *http.ServeMux) {
+// RegisterRoutes adds the public routes for notices, and for offers if there are any.
+func (n *Updater) RegisterRoutes(mux *http.ServeMux) {
 	mux.Handle("POST "+vault.PathNotices, n.notices)
 	n.offers.mount(mux)
 }

@@ -67,8 +67,8 @@ type endpoint struct {
 	warned            atomic.Int64 // when a failure was last logged, in seconds since 1970
 }
 
-// NewSecret returns a random secret for signing webhooks.
-func NewSecret() string {
+// NewSigningSecret returns a random secret for signing webhooks.
+func NewSigningSecret() string {
 	var key [32]byte
 	rand.Read(key[:])
 	return secretPrefix + base64.StdEncoding.EncodeToString(key[:])

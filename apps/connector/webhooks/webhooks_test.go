@@ -53,7 +53,7 @@ func openStore(t *testing.T, a customers.Application) *customers.Store {
 // webhooks.
 func withSender(t *testing.T, status func(registry.ID) int, test func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &fixture{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
+		s := &fixture{T: t, secrets: []string{webhooks.NewSigningSecret(), webhooks.NewSigningSecret()}, status: status}
 		s.store = openStore(t, customers.Application{
 			ID:            "shop",
 			WebhookURL:    "http://application.test/hook",
@@ -285,9 +285,9 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 }
 
 // The word "hidden" marks the secret parts of the settings, which no error may repeat.
-func TestNewRejectsBadURLOrSecret(t *testing.T) {
+func TestInvalidWebhookURLOrSecretIsRejected(t *testing.T) {
 	tests := []struct{ url, secret, wantErr string }{
-		{"application.test/hook?key=hidden", webhooks.NewSecret(), "must begin with"},
+		{"application.test/hook?key=hidden", webhooks.NewSigningSecret(), "must begin with"},
 		{"http://application.test/", "", "whsec_"},
 		{"http://application.test/", "whsec_c2hvcnQ=", "24 random bytes"},
 		{"http://application.test/", "my hidden password, which is no base64", "base64"},

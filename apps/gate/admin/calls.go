@@ -113,8 +113,8 @@ type ProfileChanges struct {
 	QuotaFiles *int64  `json:"quotaFiles,omitzero"`
 }
 
-// Apply copies the non-nil fields of c into profile.
-func (c ProfileChanges) Apply(profile *gate.Profile) {
+// ApplyTo copies the non-nil fields of c into profile.
+func (c ProfileChanges) ApplyTo(profile *gate.Profile) {
 	setIf(&profile.Label, c.Label)
 	setIf(&profile.Plan, c.Plan)
 	setIf(&profile.QuotaBytes, c.QuotaBytes)

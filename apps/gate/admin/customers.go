@@ -17,7 +17,7 @@ import (
 func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, Request) (any, error))) {
 	reply(PathInvite, func(ctx context.Context, c Request) (any, error) {
 		request := gate.InvitationRequest{Secret: c.Secret, Folders: c.Folders}
-		c.Profile.Apply(&request.Profile)
+		c.Profile.ApplyTo(&request.Profile)
 		results, err := cs.IssueInvitations(ctx, gate.InvitationBatch{Valid: c.valid(), Requests: []gate.InvitationRequest{request}})
 		if err != nil {
 			return nil, err
@@ -44,7 +44,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		return cs.Get(ctx, c.Passport)
 	})
 	reply(PathSetCustomer, func(ctx context.Context, c Request) (any, error) {
-		if err := cs.UpdateProfile(ctx, c.Passport, c.Profile.Apply); err != nil {
+		if err := cs.UpdateProfile(ctx, c.Passport, c.Profile.ApplyTo); err != nil {
 			return nil, err
 		}
 		return cs.Get(ctx, c.Passport)
@@ -84,7 +84,7 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writ
 	}
 
 	return writeArray(w, func(write func(gate.Customer) error) error {
-		return cs.Each(ctx, c.After, func(one gate.Customer) error {
+		return cs.ForEachCustomer(ctx, c.After, func(one gate.Customer) error {
 			if one.Since.Format("2006-01") > c.Month { // joined later, so must not be billed for this month
 				return nil
 			}

@@ -41,7 +41,7 @@ func Handler(g *gate.Gate, backup *BackupService) http.Handler {
 
 	customerRoutes(g.Customers(), reply)
 	reply(PathAddFolder, func(ctx context.Context, c Request) (any, error) {
-		p, err := g.AddFolder(ctx, c.Passport, c.ID, c.Path)
+		p, err := g.AssignFolder(ctx, c.Passport, c.ID, c.Path)
 		if p.Folder == p.Path {
 			p.Path = c.Path
 			p.Folder = ""

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestLowInodeThreshold(t *testing.T) {
+func TestFreeInodesAreLowBelowTenPercent(t *testing.T) {
 	for name, c := range map[string]struct {
 		inodes
 		wantKnown, wantLow bool

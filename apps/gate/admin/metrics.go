@@ -17,7 +17,7 @@ func (m *Monitor) RegisterMetrics(h *server.HTTP, g *gate.Gate) {
 }
 
 func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.CollectorFunc {
-	return func(s metric.Scrape) {
+	return func(s metric.SampleWriter) {
 		checks := h.Checks()
 		s.Gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", metric.BoolToFloat(checks.Err() == nil))
 		s.Gauge("dcann_gate_warnings", "Warnings that /readyz gives.", float64(len(checks.Warnings())))
@@ -43,7 +43,7 @@ const backlogTimeout = 2 * time.Second
 // backlogMetrics exports gate.MaintenanceBacklog as gauges.
 func backlogMetrics(g *gate.Gate) metric.CollectorFunc {
 	var reads singleflight.Group // so that a hung disk blocks only one goroutine
-	return func(s metric.Scrape) {
+	return func(s metric.SampleWriter) {
 		ctx, cancel := context.WithTimeout(context.Background(), backlogTimeout)
 		defer cancel()
 

@@ -86,7 +86,7 @@ func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	}
 	h.checks = append(h.checks, readiness.Warn.NewConditionalCheck("inodes", h.inodes.low(), inodeWarning))
 
-	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
+	if issuer, err := url.Parse(g.IssuerURL()); err == nil && issuer.Path != "" {
 		h.reserved = issuer.Path + vault.PathReserved
 	}
 	h.at = time.Now()

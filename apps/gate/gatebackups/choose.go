@@ -131,7 +131,7 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 // addJournals adds the journals of the backup's timeline to js. If another timeline has entries that are newer than the backup,
 // the operator must choose whether to replay them. File names do not show whether that timeline began with a test restore or with
 // a real restore, and a real gate's revocations must be kept.
-func addJournals(ch *backups.RestoreSelector, plan backups.Plan, b backups.Backup, js *journals) error {
+func addJournals(ch *backups.RestoreSelector, plan backups.RestorePlan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
 	c := plan.Catalog.FilterBySeriesPrefix(plan.Timeline.Owner)
 	js.backupTime = b.Time

@@ -17,8 +17,8 @@ import (
 )
 
 // The journal is so large that its complete copy needs a multipart upload.
-func TestLargeJournalInBucket(t *testing.T) {
-	target, err := url.Parse(storagetest.MinIO(t))
+func TestLargeJournalCanBeSavedToBucket(t *testing.T) {
+	target, err := url.Parse(storagetest.StartMinIO(t))
 	check(t, err)
 	var requests atomic.Int64
 	proxy := httputil.NewSingleHostReverseProxy(target)

@@ -280,7 +280,7 @@ func TestJournalOfStoppedGateIsSavedOnlyIfItGrew(t *testing.T) {
 	f.expect("first 00:02 12")
 }
 
-func TestRestoreRequiresTimelineFlagIfJournalsAreAmbiguous(t *testing.T) {
+func TestRestoreAsksForTimelineIfJournalsAreAmbiguous(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
@@ -352,7 +352,7 @@ func TestIncompleteJournalIsNotReportedAsBackedUp(t *testing.T) {
 	f.expect("first 00:04 123")
 }
 
-func TestPruningKeepsBackupsOfRolledBackJournalEntries(t *testing.T) {
+func TestPruningKeepsJournalEntriesLostInRollback(t *testing.T) {
 	f := newJournalFixture(t)
 	f.output.Keep = 1
 	f.backUp(firstGate, "1")
@@ -369,7 +369,7 @@ func TestPruningKeepsBackupsOfRolledBackJournalEntries(t *testing.T) {
 	f.expectWarning("missing or damaged")
 }
 
-func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
+func TestRestoreWarnsIfNewTimelineLacksJournalEntries(t *testing.T) {
 	f := newJournalFixture(t)
 	lost := f.backUp(firstGate, "12")
 	behind := firstGate

@@ -26,8 +26,8 @@ const AcceptJournalCopyFlag = "accept-journal-copy"
 const CancelledInvitationsWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
-// AdviceToAvoidTestingSecondBackup tells the operator how to avoid testing a second backup (Plan.Alternative).
-const AdviceToAvoidTestingSecondBackup = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
+// SecondBackupHint tells the operator how to avoid testing a second backup (Plan.Alternative).
+const SecondBackupHint = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
 // Options describe the gate being restored.
 type Options struct {
@@ -164,7 +164,7 @@ func (p *RestorePlan) changesNothing() bool { return p.gate.IsTestRestore || p.c
 
 // checkIsOwn returns an error if there are several timelines and the latest may not be this gate's. A test restore could have
 // created that timeline while the gate was down.
-func (p *RestorePlan) checkIsOwn(plan backups.Plan) error {
+func (p *RestorePlan) checkIsOwn(plan backups.RestorePlan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
 
@@ -264,7 +264,7 @@ func (p *RestorePlan) addJournalsBeside(c backups.Catalog, b backups.Backup) err
 			own = t
 		}
 	}
-	return addJournals(p.choice, backups.Plan{Catalog: c, Timeline: own}, b, &p.sources)
+	return addJournals(p.choice, backups.RestorePlan{Catalog: c, Timeline: own}, b, &p.sources)
 }
 
 // bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest files. If
@@ -285,7 +285,7 @@ func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	case p.gate.StoresUnknown:
 		p.Alternative = withFiles[0].Path()
 		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate with local files would restore %s. "+
-			"Both are tested: %s", p.Alternative, AdviceToAvoidTestingSecondBackup)
+			"Both are tested: %s", p.Alternative, SecondBackupHint)
 	default:
 		p.choice.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
 		best = withFiles[0]

@@ -244,7 +244,7 @@ func TestReplayCanBeStoppedAtGivenChangeFile(t *testing.T) {
 
 // A test restore ran while the gate was down, so its timeline is the latest and does not overlap with the gate's. A restore must
 // not choose it automatically.
-func TestRestoreDoesNotDefaultToTestRestoreTimeline(t *testing.T) {
+func TestTimelineOfTestRestoreIsNotChosenAutomatically(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(laterGate, "9")

@@ -177,7 +177,7 @@ func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ b
 // verifyChangeFiles reads the given change files, and marks the damaged ones. It stops at the first unreadable file, and returns
 // it.
 func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, changeFiles []changeFile, checked map[string]bool) (changeFile, error) {
-	if err := in.ReadKeys(); err != nil {
+	if err := in.LoadDecryptionKeys(); err != nil {
 		return changeFile{}, err
 	}
 

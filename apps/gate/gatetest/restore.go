@@ -30,8 +30,8 @@ func (w *World) RestoreRegistry(backup *rogue.Registry) {
 	w.publish(func() { w.registry = w.registry.RestoreFromBackup(backup) })
 }
 
-// UpdateWithKey is like Update, but signs with the given rotation key instead of the first one.
-func (r *Record) UpdateWithKey(key jws.PrivateKey) {
+// PublishChangesWithKey is like Update, but signs with the given rotation key instead of the first one.
+func (r *Record) PublishChangesWithKey(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record}) })
 }
 

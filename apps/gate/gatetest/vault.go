@@ -127,15 +127,15 @@ func (p Passport) AddStrand(v *Vault, strandID string, visibility registry.Visib
 	w.check(err)
 	d, err := registry.NewDisclosure(registry.Strand{ID: strandID, Provider: v.ID, Path: folder.Path, Visibility: visibility, Class: class})
 	w.check(err)
-	p.SwapStrand("", d.Digest)
+	p.ReplaceStrand("", d.Digest)
 	_, err = s.Disclose(w.T.Context(), strandID, d.Text)
 	w.check(err)
 	w.check(s.Put(w.T.Context(), folder.Path, "a.txt", vault.Upload{Body: strings.NewReader("hello"), Size: 5, Type: "text/plain"}))
 	return d
 }
 
-// SwapStrand replaces one strand digest with another, and publishes the record. Either digest may be empty.
-func (p Passport) SwapStrand(removed, added registry.Digest) {
+// ReplaceStrand replaces one strand digest with another, and publishes the record. Either digest may be empty.
+func (p Passport) ReplaceStrand(removed, added registry.Digest) {
 	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), added), func(d registry.Digest) bool { return d == removed || d == "" })
 	slices.Sort(p.Strands)
 	p.Update()

@@ -183,18 +183,18 @@ func (w *World) Resolver() *resolver.Resolver {
 	return r
 }
 
-// EventStreamPlaceholderID is a placeholder record ID. Pass it to SetFault to install a handler for the event stream, which the fake
+// EventStreamPlaceholderID is a placeholder record ID. Pass it to SetLookupFault to install a handler for the event stream, which the fake
 // registry otherwise lacks.
 const EventStreamPlaceholderID registry.ID = "events"
 
-// SetFault makes the given handler serve the registry's lookups of one record. A nil handler restores normal responses.
-func (w *World) SetFault(recordID registry.ID, fault http.HandlerFunc) {
+// SetLookupFault makes the given handler serve the registry's lookups of one record. A nil handler restores normal responses.
+func (w *World) SetLookupFault(recordID registry.ID, fault http.HandlerFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.faults[recordID] = fault
 }
 
-// LaggingNodeFault returns a fault for SetFault that imitates a node that has fallen behind: it keeps serving the state from the
+// LaggingNodeFault returns a fault for SetLookupFault that imitates a node that has fallen behind: it keeps serving the state from the
 // time of this call. If catchesUp is set, linearizable reads get the newest state.
 func (w *World) LaggingNodeFault(catchesUp bool) http.HandlerFunc {
 	newest := func() http.Handler {
@@ -213,12 +213,12 @@ func (w *World) LaggingNodeFault(catchesUp bool) http.HandlerFunc {
 	}
 }
 
-// RespondUnavailable is a fault for World.SetFault: the registry reports that it is unavailable.
+// RespondUnavailable is a fault for World.SetLookupFault: the registry reports that it is unavailable.
 func RespondUnavailable(w http.ResponseWriter, _ *http.Request) {
 	rogue.WriteProblem(w, registry.Unavailable)
 }
 
-// RespondNotFoundWithoutProof is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
+// RespondNotFoundWithoutProof is a fault for World.SetLookupFault: the registry claims, without proof, that the record does not exist.
 func RespondNotFoundWithoutProof(w http.ResponseWriter, _ *http.Request) {
 	rogue.WriteProblem(w, registry.NotFound)
 }
@@ -316,8 +316,8 @@ func (w *World) Attestor(domain string) Organisation {
 	return w.organisation(registry.Record{Name: "Telecom", Domain: domain, Roles: []registry.Role{registry.RoleAttestor}})
 }
 
-// Attest returns an attestation of the mobile number +33612345678, for 30 days from now.
-func (o Organisation) Attest(p Passport) *grant.Attestation {
+// AttestMobileNumber returns an attestation of the mobile number +33612345678, for 30 days from now.
+func (o Organisation) AttestMobileNumber(p Passport) *grant.Attestation {
 	now := o.w.Now().Unix()
 	return rogue.Must(grant.Attested{Sub: p.ID, Kind: grant.LinkMobile, Assurance: grant.AssuranceSubstantial, Iat: now,
 		Exp: now + 30*86400, Claims: map[string]any{"phone_number": "+33612345678"}}.Sign(o.Signer))

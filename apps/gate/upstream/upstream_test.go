@@ -92,7 +92,7 @@ func TestUnsafePathsAreRejectedWithoutRequest(t *testing.T) {
 }
 
 // New accepts only plain HTTP(S) URLs, and its errors do not leak the secret, here "hunter2".
-func TestNewRejectsBadSettingsWithoutLeakingSecrets(t *testing.T) {
+func TestErrorsAboutSettingsDoNotLeakSecrets(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("New(%q) = %v, want an error without the password", base, err)
@@ -143,7 +143,7 @@ func TestOnlyExpectedStatusCodesAreForwarded(t *testing.T) {
 }
 
 // If the server aborts its response, the client must see an error and not a shorter file.
-func TestForwardAbortsTruncatedResponse(t *testing.T) {
+func TestTruncatedUpstreamResponseReachesClientAsError(t *testing.T) {
 	v := newClient(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no Content-Length reveals the truncation
 		panic(http.ErrAbortHandler)
@@ -276,7 +276,7 @@ func parseListing(text string) ([]Item, error) {
 }
 
 // Both formats yield the same items. The folder itself, deeper items, and .acl and .meta files are left out.
-func TestParseWebDAVAndSolidListings(t *testing.T) {
+func TestWebDAVAndSolidListingsYieldSameItems(t *testing.T) {
 	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
 	for name, text := range listings {
 		if got, err := parseListing(text); err != nil || !slices.Equal(got, want) {
@@ -319,7 +319,7 @@ func FuzzListing(f *testing.F) {
 }
 
 // A move leaves a tree of empty folders behind. Here the tree is infinite, so HasFiles must give up.
-func TestHasFilesGivesUpOnEndlessFolderTree(t *testing.T) {
+func TestSearchForFilesStopsIfTreeIsEndless(t *testing.T) {
 	var requests atomic.Int64
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)

@@ -117,7 +117,7 @@ func read(t *testing.T, path string) (map[string]string, error) {
 
 // A copy is a holder's export, as a ZIP file. Unpacking and repacking it on macOS or Windows changes its entry names, and it must
 // still open afterwards. An unsafe or damaged archive must be rejected with an error that states the cause.
-func TestZIPArchiveValidation(t *testing.T) {
+func TestUnsafeOrDamagedZIPArchiveIsRejected(t *testing.T) {
 	clean := unpack(writeCopy(t))
 
 	// These functions return variants of the clean archive.

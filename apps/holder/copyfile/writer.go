@@ -30,7 +30,7 @@ const inMemory = 1 << 20
 type Writer struct {
 	Index // the caller appends to Index.Strands
 
-	file  *outfile.Draft
+	file  *outfile.PendingFile
 	dir   string
 	spool *os.File
 	head  bytes.Buffer
@@ -112,7 +112,7 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 }
 
 // Commit finishes the copy, and verifies it by reading it back. The checkNewCopy callback then chooses what happens to an existing
-// file with the same name. Commit returns the results of outfile.Draft.Commit.
+// file with the same name. Commit returns the results of outfile.PendingFile.Commit.
 func (w *Writer) Commit(ctx context.Context, checkNewCopy func(*Reader) (outfile.CheckResult, error)) (datedPath string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err

@@ -14,7 +14,7 @@ import (
 
 // A statement lists what companies owe the holder for grants. The browser wallet is tested with the same vectors, in
 // apps/webwallet/test/offers.mjs.
-func TestStatementVectors(t *testing.T) {
+func TestDebtStatementMatchesTestVectors(t *testing.T) {
 	var vectors struct {
 		Statement struct {
 			Now         int64
@@ -61,7 +61,7 @@ func TestStatementVectors(t *testing.T) {
 			}})
 		}
 
-		line := NewLine(v.Name, &g, receipts, time.Unix(want.Now, 0))
+		line := NewGrantDebt(v.Name, &g, receipts, time.Unix(want.Now, 0))
 		line.Company = v.Company
 		line.Complete = !v.Incomplete
 		lines = append(lines, line)

@@ -98,7 +98,7 @@ type facts struct {
 }
 
 // EvaluateGrantStatus derives a grant's status from the facts about its vault, the passport, the provider and the company.
-func TestEvaluateGrantStatus(t *testing.T) {
+func TestGrantStatusMatchesTestVectors(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
 		in := decodePatched[facts](t, all.Facts, v.Facts)
@@ -128,7 +128,7 @@ func TestEvaluateGrantStatus(t *testing.T) {
 
 // A successor grant lasts Life seconds. If Life is 0, it expires with the old grant, and OK is false if the old grant has already
 // expired.
-func TestSuccessorExpiry(t *testing.T) {
+func TestExpiryOfSuccessorGrantMatchesTestVectors(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
 		if exp, ok := SuccessorExpiry(decodePatched[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
@@ -139,7 +139,7 @@ func TestSuccessorExpiry(t *testing.T) {
 
 // NextReplacementStep chooses the next step in replacing a grant. Its inputs are the grant's ending receipt, if any, and the
 // successors that already exist.
-func TestNextStepOfGrantReplacement(t *testing.T) {
+func TestGrantReplacementFollowsExpectedSteps(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {
 		var successors []Successor

@@ -59,7 +59,7 @@ func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage
 func TestConcurrentUpdatesAreCommittedTogether(t *testing.T) {
 	s := open(t, t.TempDir())
 	refused := errors.New("refused")
-	must(t, storagetest.Put(t.Context(), s, "kept", "0"))
+	must(t, storagetest.PutRow(t.Context(), s, "kept", "0"))
 	before := s.committing.Load().id
 	turn := 0
 
@@ -97,9 +97,9 @@ func TestConcurrentUpdatesAreCommittedTogether(t *testing.T) {
 }
 
 // A reader must not see a write that a power failure could still undo.
-func TestViewWaitsUntilCommitIsDurable(t *testing.T) {
+func TestReaderWaitsUntilCommitIsDurable(t *testing.T) {
 	s := open(t, t.TempDir())
-	must(t, storagetest.Put(t.Context(), s, "receipt", "1"))
+	must(t, storagetest.PutRow(t.Context(), s, "receipt", "1"))
 	synctest.Test(t, func(t *testing.T) {
 		// Pretend that the last commit is not synced yet.
 		syncing := &group{id: s.committing.Load().id, done: make(chan struct{})}
@@ -145,7 +145,7 @@ func TestOpenRejectsUnusableFile(t *testing.T) {
 func pagesWritten(t *testing.T, s *Store, n int) int64 {
 	before := s.db.Stats()
 	for range n {
-		must(t, storagetest.Put(t.Context(), s, "token", "1"))
+		must(t, storagetest.PutRow(t.Context(), s, "token", "1"))
 	}
 	after := s.db.Stats()
 	return (after.TxStats.GetPageAlloc() - before.TxStats.GetPageAlloc()) / int64(s.db.Info().PageSize)
@@ -196,12 +196,12 @@ func TestManyFreePagesDoNotIncreaseCommitSize(t *testing.T) {
 func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 	dir := inflatedFile(t)
 	s := open(t, dir)
-	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
+	must(t, storagetest.PutRow(t.Context(), s, "kept", "1"))
 	lastCommit := s.committing.Load().id
 	must(t, s.db.Close()) // simulates a crash
 
 	s = open(t, dir)
-	must(t, storagetest.Put(t.Context(), s, "next", "2"))
+	must(t, storagetest.PutRow(t.Context(), s, "next", "2"))
 	if got := s.committing.Load().id; got != lastCommit+1 {
 		t.Errorf("Open has made %d commits, want none", got-lastCommit-1)
 	}
@@ -271,7 +271,7 @@ func BenchmarkRows(b *testing.B) {
 				for range writers {
 					wg.Go(func() {
 						for begun.Add(1) <= int64(b.N) {
-							if err := storagetest.Put(b.Context(), s, key(rand.IntN(n)), "receipt"); err != nil {
+							if err := storagetest.PutRow(b.Context(), s, key(rand.IntN(n)), "receipt"); err != nil {
 								b.Error(err)
 							}
 						}

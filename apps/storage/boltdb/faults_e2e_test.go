@@ -24,7 +24,7 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 	dir := storagetest.MountSmallDisk(t)
 	s := open(t, dir)
 	filler := filepath.Join(dir, "filler")
-	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
+	must(t, storagetest.PutRow(t.Context(), s, "kept", "1"))
 	if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
 		t.Fatal("the disk is not full")
 	}
@@ -41,7 +41,7 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 
 	must(t, s.Close())
 	s = open(t, dir)
-	if err := storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)); !errors.Is(err, storage.ErrFull) {
+	if err := storagetest.PutRow(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)); !errors.Is(err, storage.ErrFull) {
 		t.Errorf("Update after a restart: got %v, want ErrFull", err)
 	}
 	if _, err := storagetest.Get(t.Context(), s, "revoked"); !errors.Is(err, storage.ErrNotFound) {
@@ -50,7 +50,7 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 
 	// Once space is freed, the store works again, and has lost nothing.
 	must(t, os.Remove(filler))
-	must(t, storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
+	must(t, storagetest.PutRow(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
 	_, err := storagetest.Get(t.Context(), s, "kept")
 	must(t, err)
 }
@@ -87,7 +87,7 @@ func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 	}))
 
 	for i := range 20 {
-		must(t, storagetest.Put(t.Context(), s, key(i*100), "revoked"))
+		must(t, storagetest.PutRow(t.Context(), s, key(i*100), "revoked"))
 	}
 	if !s.lacksFreelist.Load() {
 		t.Error("a long freelist was written on a full disk")
@@ -95,7 +95,7 @@ func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 
 	// Once the disk has space again, the next commit writes the freelist.
 	must(t, syscall.Mount("", dir, "", syscall.MS_REMOUNT, "size=32m"))
-	must(t, storagetest.Put(t.Context(), s, key(0), "again"))
+	must(t, storagetest.PutRow(t.Context(), s, key(0), "again"))
 	if s.lacksFreelist.Load() {
 		t.Error("the freelist is still left out, although the disk has room")
 	}
@@ -108,7 +108,7 @@ func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 		for client := range 8 {
 			go func() {
 				for i := 0; ; i++ {
-					if key := fmt.Sprint(client, "-", i); storagetest.Put(t.Context(), s, key, key) == nil {
+					if key := fmt.Sprint(client, "-", i); storagetest.PutRow(t.Context(), s, key, key) == nil {
 						fmt.Println(key)
 					}
 				}

@@ -20,11 +20,11 @@ func openWithPolicy(t *testing.T, endpoint, statements string) *Store {
 	return s
 }
 
-func TestPruneHeartbeatRemovesOldVersions(t *testing.T) {
+func TestOldHeartbeatVersionsArePruned(t *testing.T) {
 	const allowAll = `{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]}`
 	const keepVersions = `{"Effect":"Deny","Action":["s3:DeleteObjectVersion"],"Resource":["arn:aws:s3:::*"]}`
 	ctx := t.Context()
-	endpoint := storagetest.MinIO(t)
+	endpoint := storagetest.StartMinIO(t)
 	allowed := openWithPolicy(t, endpoint, allowAll)
 	denied := openWithPolicy(t, endpoint, allowAll+","+keepVersions)
 

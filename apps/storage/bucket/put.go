@@ -59,14 +59,14 @@ func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
 	}
 	if first.Size() == partSize {
-		return s.putParts(ctx, name, first, func() (s3.Part, error) { return b.fill(r) })
+		return s.putParts(ctx, name, first, func() (s3.UploadPart, error) { return b.fill(r) })
 	}
 
 	return wrapError("write", name, s.client.Put(ctx, s.bucket, path.Join(s.prefix, name), first))
 }
 
 // putParts performs a multipart upload. It sends p first, and then calls next() for further parts until it gets an empty one.
-func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func() (s3.Part, error)) (err error) {
+func (s *Store) putParts(ctx context.Context, name string, p s3.UploadPart, next func() (s3.UploadPart, error)) (err error) {
 	upload, err := s.client.BeginUpload(ctx, s.bucket, path.Join(s.prefix, name))
 	if err != nil {
 		return wrapError("write", name, err)
@@ -127,7 +127,7 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 
 // fill reads the next part from r into the buffer. At the end of r, the part is short or empty. The part stays valid, and can be
 // reread, until the next call.
-func (b *buffer) fill(r io.Reader) (s3.Part, error) {
+func (b *buffer) fill(r io.Reader) (s3.UploadPart, error) {
 	sum := md5.New()
 	memory := bytes.NewBuffer(b.memory)
 	to := io.Writer(memory)
@@ -140,6 +140,6 @@ func (b *buffer) fill(r io.Reader) (s3.Part, error) {
 	if b.file != nil {
 		from = b.file
 	}
-	part := s3.Part{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}
+	part := s3.UploadPart{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}
 	return part, storage.WrapIfDiskFull(err)
 }

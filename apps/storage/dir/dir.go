@@ -166,7 +166,7 @@ func (s *Store) removeLeftovers() error {
 	return nil
 }
 
-// ID implements storage.LocalBlobs.
+// ID implements storage.LocalBlobStore.
 func (s *Store) ID(ctx context.Context) (string, error) {
 	id, err := s.root.ReadFile("id")
 	if !errors.Is(err, fs.ErrNotExist) {

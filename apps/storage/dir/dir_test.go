@@ -25,7 +25,7 @@ func TestStoreSatisfiesBlobsContract(t *testing.T) {
 	storagetest.RunBlobsConformanceTests(t, open(t, t.TempDir()), 256<<10)
 }
 
-func TestOpenReturnsOSFileForSendfile(t *testing.T) {
+func TestOpenedBlobSupportsSendfile(t *testing.T) {
 	s := open(t, filepath.Join(t.TempDir(), "new", "files"))
 	name := storagetest.NewBlobName()
 	must(t, s.Put(t.Context(), name, strings.NewReader("x")))

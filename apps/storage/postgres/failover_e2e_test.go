@@ -100,11 +100,11 @@ func checkSilentConnections(t *testing.T, url string) {
 	s := open(t, r.url+"&pool_max_conns=2")
 	s.pool.responseTimeout = 3 * time.Second
 	for _, use := range []func() error{
-		func() error { return storagetest.Put(t.Context(), s, "k", "v") },
+		func() error { return storagetest.PutRow(t.Context(), s, "k", "v") },
 		func() error { return get(t, s, "k") },
 	} {
 		// The nested Update opens both pool connections, and leaves them idle.
-		must(t, s.Update(t.Context(), func(storage.Tx) error { return storagetest.Put(t.Context(), s, "k", "v") }))
+		must(t, s.Update(t.Context(), func(storage.Tx) error { return storagetest.PutRow(t.Context(), s, "k", "v") }))
 		r.silence()
 		must(t, use())
 	}
@@ -116,12 +116,12 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	pair := storagetest.StartPrimaryAndStandby(t)
 	address := newRelay(t, pair.Primary.URL())
 	direct := open(t, pair.URL)
-	pooled := open(t, storagetest.PgBouncer(t, address.url))
+	pooled := open(t, storagetest.StartPgBouncer(t, address.url))
 
 	unavailable := func(what string, s *Store) {
 		t.Helper()
 		scan := s.View(t.Context(), func(r storage.Reader) error { return r.Scan("none", "", nil) })
-		for _, err := range []error{get(t, s, "kept"), scan, storagetest.Put(t.Context(), s, "k", "v")} {
+		for _, err := range []error{get(t, s, "kept"), scan, storagetest.PutRow(t.Context(), s, "k", "v")} {
 			if !errors.Is(err, storage.ErrUnavailable) {
 				t.Errorf("%s: got %v, want ErrUnavailable", what, err)
 			}
@@ -141,9 +141,9 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	}
 
 	// The standby gets the first write, and misses the second.
-	must(t, storagetest.Put(t.Context(), direct, "kept", "v"))
+	must(t, storagetest.PutRow(t.Context(), direct, "kept", "v"))
 	pair.StopReplication(t)
-	must(t, storagetest.Put(t.Context(), pooled, "lost", "v"))
+	must(t, storagetest.PutRow(t.Context(), pooled, "lost", "v"))
 
 	// Check warns if a synchronous standby is required but none is connected.
 	storagetest.SetPostgresParameter(t, pair.Primary.URL(), "synchronous_standby_names", "*")
@@ -159,7 +159,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	generations := map[*Store]uint64{direct: direct.Generation(), pooled: pooled.Generation()}
 	storagetest.SetPostgresParameter(t, pair.Primary.URL(), "default_transaction_read_only", "on")
 	unavailable("without a primary", direct)
-	pair.Promote(t)
+	pair.PromoteStandby(t)
 	must(t, get(t, direct, "kept"))
 
 	// The connection to the pooler stays open while the server behind it changes.

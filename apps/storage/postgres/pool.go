@@ -44,7 +44,7 @@ type pool struct {
 	conns           *pgxpool.Pool
 	credentials     *credentials
 	responseTimeout time.Duration
-	generation      atomic.Uint64 // increases whenever the server may have changed: see storage.Reconnector
+	generation      atomic.Uint64 // increases whenever the server may have changed: see storage.ReconnectingStore
 	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex

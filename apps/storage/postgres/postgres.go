@@ -132,7 +132,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 	return wrapError("commit", err)
 }
 
-// Generation implements storage.Reconnector.
+// Generation implements storage.ReconnectingStore.
 func (s *Store) Generation() uint64 { return s.pool.generation.Load() }
 
 // Check implements storage.HealthChecker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none

@@ -19,8 +19,8 @@ func open(t *testing.T, url string) *Store {
 	return s
 }
 
-// TestStoreOnRealPostgres tests the store against a real PostgreSQL server.
-func TestStoreOnRealPostgres(t *testing.T) {
+// TestStoreWorksWithRealPostgres tests the store against a real PostgreSQL server.
+func TestStoreWorksWithRealPostgres(t *testing.T) {
 	database := storagetest.StartPostgres(t)
 	t.Run("contract", func(t *testing.T) {
 		// Defaults that an operator may have chosen, and that the store must not depend on.
@@ -40,7 +40,7 @@ func TestStoreOnRealPostgres(t *testing.T) {
 	})
 
 	t.Run("contract behind PgBouncer", func(t *testing.T) {
-		url := storagetest.PgBouncer(t, database(t))
+		url := storagetest.StartPgBouncer(t, database(t))
 		storagetest.RunRowsConformanceTests(t, func(t *testing.T) (a, b storage.Rows) {
 			must(t, storagetest.ExecSQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
 			return open(t, url), open(t, url)
@@ -55,7 +55,7 @@ func TestStoreOnRealPostgres(t *testing.T) {
 			"&keepalives_count=3&tcp_user_timeout=9000&fallback_application_name=gate&gssencmode=disable&sslcompression=0"+
 			"&client_encoding=auto&load_balance_hosts=random&ssl_min_protocol_version=TLSv1.2&hostaddr=127.0.0.1"+
 			"&target_session_attrs=read-write&connect_timeout=10&channel_binding=prefer")
-		must(t, storagetest.Put(t.Context(), s, "k", "v"))
+		must(t, storagetest.PutRow(t.Context(), s, "k", "v"))
 	})
 
 	t.Run("gates start at once", func(t *testing.T) {
@@ -79,11 +79,11 @@ func TestStoreOnRealPostgres(t *testing.T) {
 		must(t, storagetest.ExecSQL(t.Context(), url, `
 			create function no_space() returns trigger language plpgsql as 'begin raise disk_full; end';
 			create trigger no_space before insert on dcann_gate_rows execute function no_space()`))
-		if err := storagetest.Put(t.Context(), s, "k", "v"); !errors.Is(err, storage.ErrFull) {
+		if err := storagetest.PutRow(t.Context(), s, "k", "v"); !errors.Is(err, storage.ErrFull) {
 			t.Errorf("Put: got %v, want ErrFull", err)
 		}
 		must(t, storagetest.ExecSQL(t.Context(), url, "drop trigger no_space on dcann_gate_rows"))
-		must(t, storagetest.Put(t.Context(), s, "k", "v"))
+		must(t, storagetest.PutRow(t.Context(), s, "k", "v"))
 	})
 
 	t.Run("no password in errors", func(t *testing.T) {

@@ -37,7 +37,7 @@ func TestUnescapedPasswordDoesNotLeakIntoErrors(t *testing.T) {
 
 // parse either applies the connection parameters of libpq, PostgreSQL's C client, or rejects them with an error that names the
 // parameter. hostaddr needs one address for each host.
-func TestParseAppliesOrRejectsLibpqParameters(t *testing.T) {
+func TestLibpqParametersAreAppliedOrRejected(t *testing.T) {
 	const url = "postgres://gate@a.example,b.example/gate?sslmode=require&"
 	config, err := parse(url + "hostaddr=127.0.0.1,127.0.0.2&ssl_min_protocol_version=TLSv1.3")
 	must(t, err)

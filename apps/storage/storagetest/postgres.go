@@ -149,8 +149,8 @@ func (p *PrimaryAndStandby) StopReplication(t testing.TB) {
 	AwaitSQLCondition(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
 }
 
-// Promote promotes the standby to a primary. It does not stop the old primary.
-func (p *PrimaryAndStandby) Promote(t testing.TB) {
+// PromoteStandby promotes the standby to a primary. It does not stop the old primary.
+func (p *PrimaryAndStandby) PromoteStandby(t testing.TB) {
 	t.Helper()
 	Must(t, ExecSQL(t.Context(), p.Standby.URL(), "select pg_promote(false)"))
 	AwaitSQLCondition(t, p.Standby.URL(), "not pg_is_in_recovery()")
@@ -160,12 +160,12 @@ func (p *PrimaryAndStandby) Promote(t testing.TB) {
 func (p *PrimaryAndStandby) Failover(t testing.TB) {
 	t.Helper()
 	p.Primary.Crash()
-	p.Promote(t)
+	p.PromoteStandby(t)
 	p.failedOver = true
 }
 
-// PgBouncer starts PgBouncer in transaction mode in front of the database at the given URL, and returns the pooler's URL.
-func PgBouncer(t testing.TB, databaseURL string) (poolerURL string) {
+// StartPgBouncer starts StartPgBouncer in transaction mode in front of the database at the given URL, and returns the pooler's URL.
+func StartPgBouncer(t testing.TB, databaseURL string) (poolerURL string) {
 	t.Helper()
 	server, err := pgx.ParseConfig(databaseURL)
 	Must(t, err)

@@ -41,8 +41,8 @@ func Must(t testing.TB, err error) {
 	}
 }
 
-// Put writes one row.
-func Put(ctx context.Context, rows storage.Rows, key, value string) error {
+// PutRow writes one row.
+func PutRow(ctx context.Context, rows storage.Rows, key, value string) error {
 	return rows.Update(ctx, func(tx storage.Tx) error { return tx.Put(key, []byte(value)) })
 }
 
@@ -138,7 +138,7 @@ func limits(t *testing.T, a, b storage.Rows) {
 	longest := make([]byte, storage.MaxKeyLength)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(longest) // random, so that no store can compress it
 	large := strings.Repeat(string(longest), 128)
-	Must(t, Put(t.Context(), a, string(longest), large))
+	Must(t, PutRow(t.Context(), a, string(longest), large))
 	if got, err := Get(t.Context(), b, string(longest)); err != nil || got != large {
 		t.Errorf("the longest key: %d bytes, %v", len(got), err)
 	}
@@ -149,7 +149,7 @@ func limits(t *testing.T, a, b storage.Rows) {
 	}
 
 	for _, key := range []string{"", string(longest) + "x"} {
-		if Put(t.Context(), a, key, "v") == nil {
+		if PutRow(t.Context(), a, key, "v") == nil {
 			t.Errorf("a key of %d bytes was written", len(key))
 		}
 		if _, err := Get(t.Context(), b, key); !errors.Is(err, storage.ErrNotFound) {
@@ -194,7 +194,7 @@ func longScan(t *testing.T, a, b storage.Rows) {
 // lock checks that Tx.Lock serialises Updates. Many goroutines increment one counter through both handles, and every third Update
 // fails after it has written.
 func lock(t *testing.T, a, b storage.Rows) {
-	Must(t, Put(t.Context(), a, "n", "0"))
+	Must(t, PutRow(t.Context(), a, "n", "0"))
 	var wg sync.WaitGroup
 	for client := range 16 {
 		wg.Go(func() {
@@ -230,7 +230,7 @@ func increment(tx storage.Tx) error {
 }
 
 func survivesPanic(t *testing.T, a, b storage.Rows) {
-	Must(t, Put(t.Context(), a, "n", "0"))
+	Must(t, PutRow(t.Context(), a, "n", "0"))
 	func() {
 		defer func() {
 			if got := recover(); got != errRefused {
@@ -251,11 +251,11 @@ func survivesPanic(t *testing.T, a, b storage.Rows) {
 
 // snapshot checks that a Snapshot neither sees nor blocks concurrent writes, even if they grow the store by megabytes.
 func snapshot(t *testing.T, a, b storage.Rows) {
-	Must(t, Put(t.Context(), a, "k", "before"))
+	Must(t, PutRow(t.Context(), a, "k", "before"))
 	Must(t, a.Snapshot(t.Context(), func(r storage.Reader) error {
 		done := make(chan error)
 		go func() {
-			done <- errors.Join(Put(t.Context(), b, "k", "after"), Put(t.Context(), b, "new", strings.Repeat("x", 4<<20)))
+			done <- errors.Join(PutRow(t.Context(), b, "k", "after"), PutRow(t.Context(), b, "new", strings.Repeat("x", 4<<20)))
 		}()
 		Must(t, <-done)
 		return r.Scan("", "", func(key string, value []byte) bool {
@@ -270,7 +270,7 @@ func snapshot(t *testing.T, a, b storage.Rows) {
 func endedContext(t *testing.T, a, b storage.Rows) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Put(ctx, a, "k", "v"); !errors.Is(err, context.Canceled) {
+	if err := PutRow(ctx, a, "k", "v"); !errors.Is(err, context.Canceled) {
 		t.Errorf("Update: %v", err)
 	}
 	if _, err := Get(ctx, a, "k"); !errors.Is(err, context.Canceled) {

@@ -53,8 +53,8 @@ func StartS3(t testing.TB) (endpoint string) {
 	return startS3(t, cmd, "127.0.0.1:"+ports[0])
 }
 
-// MinIO is like StartS3, but starts a MinIO server.
-func MinIO(t testing.TB) (endpoint string) {
+// StartMinIO is like StartS3, but starts a StartMinIO server.
+func StartMinIO(t testing.TB) (endpoint string) {
 	t.Helper()
 	host := "127.0.0.1:" + testkit.FreePort(t)
 	cmd := exec.Command(testkit.ToolPath(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")

@@ -75,7 +75,7 @@ func StartSabreWebDAV(t testing.TB) (baseURL string) {
 		_, err := os.Stat(filepath.Join(d.dir, "fpm.sock"))
 		return err
 	})
-	cancel, err := proc.AtExit("/bin/sh", "-c", fmt.Sprint("kill ", p.Pid())) // PHP-FPM escapes its process group, so kill it explicitly
+	cancel, err := proc.RunCommandAtExit("/bin/sh", "-c", fmt.Sprint("kill ", p.Pid())) // PHP-FPM escapes its process group, so kill it explicitly
 	Must(t, err)
 	t.Cleanup(cancel)
 

@@ -13,7 +13,7 @@ import (
 )
 
 // An export that cannot reach a customer's vault names that customer. Repeating the command adds the missing records.
-func TestExportWhenVaultIsUnreachable(t *testing.T) {
+func TestExportCanBeCompletedAfterVaultOutage(t *testing.T) {
 	t.Parallel()
 	purchase, _ := shape.Find("purchase")
 	f := newExportFixture(t, strings.Join(strings.Fields(string(purchase.Example())), " "))

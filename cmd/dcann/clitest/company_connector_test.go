@@ -12,7 +12,7 @@ import (
 
 // "dcann connector init" registers a company and writes its settings, and can be repeated to update the registration. The last
 // arguments of expectOutput are patterns that the output must match.
-func TestConnectorInit(t *testing.T) {
+func TestConnectorInitRegistersCompanyAndWritesSettings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newServerFixture(t)
 		env := []string{"DCANN_REGISTRY=" + f.registry, "DCANN_TRUST=" + f.file("trust.txt"), "DCANN_WALLET=" + f.file("wallet"),

@@ -19,7 +19,7 @@ import (
 // The test follows one grant from the company's side. The company requests the grant, reads, appends, follows a move to another
 // vault, and gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a
 // subcommand of "dcann fetch".
-func TestGrantLifecycleFromCompanySide(t *testing.T) {
+func TestCompanyCanUseGrantUntilReleasingIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
@@ -160,7 +160,7 @@ func TestPrivateAddressErrorSuggestsAllowPrivateFlag(t *testing.T) {
 		for command, hint := range map[string]bool{"fetch get": true, "token": true, "offer check": true, "bench members": false} {
 			s := new(program.Session)
 			s.Command, _, _ = root.NewCommand(s).Find(strings.Fields(command))
-			transport, err := s.Network().VaultTransport(false)
+			transport, err := s.Network().StrictGateTransport(false)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -24,9 +24,9 @@ func TestCompanyHelpExamplesWorkInProduction(t *testing.T) {
 	}
 
 	c := newRealCountry(t)
-	authority := rogue.Must(peer.NewAuthority("authority of a test", time.Now()))
+	authority := rogue.Must(peer.NewCertificateAuthority("authority of a test", time.Now()))
 	ca, _, _ := authority.PEM()
-	cert, key, err := authority.Issue("org.example", nil, time.Now(), time.Hour)
+	cert, key, err := authority.IssueCertificate("org.example", nil, time.Now(), time.Hour)
 	c.check(err)
 	c.server("gate").start("--http", "127.0.0.1:443",
 		"--tls-cert", c.writeFile("cert.pem", string(cert)), "--tls-key", c.writeFile("key.pem", string(key)))

@@ -198,7 +198,7 @@ func (s *watchScene) expectPrinted(text string, want bool) {
 	}
 }
 
-func TestLogFollowingWatchSkipsUnchangedRecords(t *testing.T) {
+func TestWatchSkipsUnchangedRecordsWhenReadingLog(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 

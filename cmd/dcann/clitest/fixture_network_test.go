@@ -97,8 +97,8 @@ func (m *memoryNetwork) listen(c *net.ListenConfig, ctx context.Context, network
 
 // skipDNSInVirtualTime turns off DNS lookups in virtual time, so that host names reach memoryNetwork.dial unresolved.
 func skipDNSInVirtualTime() {
-	lookup := outbound.Lookup
-	outbound.Lookup = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+	lookup := outbound.LookupHost
+	outbound.LookupHost = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
 		if isVirtual() {
 			return []string{net.JoinHostPort(host, port)}, nil
 		}

@@ -218,11 +218,11 @@ func scriptAbsent(ts *testscript.TestScript, neg bool, args []string) {
 
 func scriptCertificate(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 1, "certificate DIR")
-	authority, err := peer.NewAuthority("authority of a test", time.Now())
+	authority, err := peer.NewCertificateAuthority("authority of a test", time.Now())
 	ts.Check(err)
 	ca, _, err := authority.PEM()
 	ts.Check(err)
-	cert, key, err := authority.Issue("localhost", []string{"127.0.0.1"}, time.Now(), time.Hour)
+	cert, key, err := authority.IssueCertificate("localhost", []string{"127.0.0.1"}, time.Now(), time.Hour)
 	ts.Check(err)
 	dir := ts.MkAbs(args[0])
 	ts.Check(os.Mkdir(dir, 0o755))

@@ -257,7 +257,7 @@ func leakWebhookSecret(t *testing.T) leak {
 
 	return leak{
 		useOld:  func() error { return verify(old) },
-		remedy:  func() { c.changeSecret("app.webhook-secret", webhooks.NewSecret()) },
+		remedy:  func() { c.changeSecret("app.webhook-secret", webhooks.NewSigningSecret()) },
 		refusal: "no matching signature",
 		useNew:  func() error { return verify(nextDelivery()) },
 	}

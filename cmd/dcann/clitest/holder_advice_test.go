@@ -11,7 +11,7 @@ import (
 )
 
 // "vault add" must suggest repeating the command only if a retry could help.
-func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
+func TestAddingVaultSuggestsRetryOnlyForTransientErrors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 

@@ -7,8 +7,8 @@ import (
 )
 
 // Every holder command needs an action (a set-up, a command line and a check of its effect), so that
-// TestEveryHolderCommandWithAWrongClock can run it.
-func TestClockSkewCasesCoverEveryHolderCommand(t *testing.T) {
+// TestEveryHolderCommandHandlesWrongClock can run it.
+func TestEveryHolderCommandHasClockSkewTest(t *testing.T) {
 	t.Parallel()
 	commands := holderCommands()
 	for _, command := range commands {

@@ -20,7 +20,7 @@ var revokingCommands = []string{"grant revoke", "grant deny", "strand remove", "
 
 // Every holder command runs once for each offset in wrongClocks. The action tables supply its set-up and the check of its effect.
 // tryWithClock defines the expected outcome.
-func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
+func TestEveryHolderCommandHandlesWrongClock(t *testing.T) {
 	for _, command := range holderCommands() {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()

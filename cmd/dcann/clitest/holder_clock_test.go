@@ -76,7 +76,7 @@ func TestRevocationWithWrongClockNeedsGateConfirmation(t *testing.T) {
 }
 
 // A fast clock makes a live grant seem expired. An offline revocation must queue that grant too.
-func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
+func TestOfflineRevocationIncludesGrantsThatSeemExpired(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

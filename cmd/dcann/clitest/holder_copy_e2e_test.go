@@ -24,7 +24,7 @@ import (
 
 // The laptop transfers a grant from an export, unaware that the phone has revoked the grant. Once the old vault is reachable
 // again, the laptop must end the grant's successor.
-func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
+func TestWalletEndsSuccessorOfGrantRevokedElsewhere(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
@@ -92,7 +92,7 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 
 // The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse to transfer that grant's
 // successor.
-func TestMoveBackDoesNotReviveGrantRevokedElsewhere(t *testing.T) {
+func TestMovingBackRejectsSuccessorOfRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
@@ -110,7 +110,7 @@ func TestMoveBackDoesNotReviveGrantRevokedElsewhere(t *testing.T) {
 
 // The holder removes a strand because its vault is down during a revocation. "vault undelete" must restore the files, but not the
 // grant.
-func TestStrandUndeleteDoesNotReviveRevokedGrant(t *testing.T) {
+func TestUndeletingStrandDoesNotReviveRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.intercept(badGateway)
@@ -201,7 +201,7 @@ func TestPassportCloseDeletesNothingIfExportFails(t *testing.T) {
 	})
 }
 
-func TestMoveFromDeactivatedProvider(t *testing.T) {
+func TestHolderCanLeaveDeactivatedProvider(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.upload("purchases/kept", "mine")
@@ -224,7 +224,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 	})
 }
 
-func TestCompanyCanUseSuccessorAfterMoveFromExport(t *testing.T) {
+func TestCompanyCanUseGrantTransferredFromExport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		shop := d.orgAdmin
@@ -263,7 +263,7 @@ func TestCompanyCanUseSuccessorAfterMoveFromExport(t *testing.T) {
 }
 
 // After a vault has lost all its data, the holder can either move the strand from an export, or add it again.
-func TestRecoveryFromWipedVault(t *testing.T) {
+func TestStrandCanBeRecoveredAfterVaultIsWiped(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
@@ -282,7 +282,7 @@ func TestRecoveryFromWipedVault(t *testing.T) {
 	})
 }
 
-func TestMoveFromInvalidExportIsRejected(t *testing.T) {
+func TestMoveRejectsInvalidExport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.upload("purchases/other", "other")

@@ -16,7 +16,7 @@ import (
 // get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // "strand move --from-copy" takes the files from an export, and transfers only the grants that --grant names.
-func TestMoveFromExportWhileOldVaultIsDown(t *testing.T) {
+func TestMoveCanUseExportIfOldVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -72,7 +72,7 @@ func TestMoveFromExportWhileOldVaultIsDown(t *testing.T) {
 }
 
 // "passport close" must save every file in an export before it deletes the holder's folders at all vaults.
-func TestPassportCloseExportsFilesBeforeDeletion(t *testing.T) {
+func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.expectShopReads(d.grant, "shoes")

@@ -138,7 +138,7 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 }
 
 // Each command must fetch the vault's list of grants once, and not once for each of the six grants.
-func TestRenewAndRevokeFetchGrantListOnlyOnce(t *testing.T) {
+func TestGrantListIsFetchedOncePerCommand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		for range 5 {

@@ -13,7 +13,7 @@ import (
 )
 
 // "vault put" and "vault get" copy whole directories, skip unchanged files, and continue after a bad file.
-func TestFolderUploadAndDownload(t *testing.T) {
+func TestDirectoryCanBeUploadedAndDownloaded(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

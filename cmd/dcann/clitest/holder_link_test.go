@@ -14,7 +14,7 @@ import (
 
 // An identity link is an attestor's signed statement about a holder, such as an age. The test issues a link, uses it in a grant,
 // renews and moves the grant, and finally removes the link's strand.
-func TestIdentityLinkLifecycle(t *testing.T) {
+func TestIdentityLinkCanBeUsedUntilRemoved(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		one := d.addVault("Vault One")

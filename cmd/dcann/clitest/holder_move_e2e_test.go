@@ -47,7 +47,7 @@ func TestLateUploadToOldFolderIsRejectedDuringMove(t *testing.T) {
 }
 
 // A move makes the old folder read-only. Cancelling the move must make it writable again, even if the new vault stays down.
-func TestCancellingMoveUnfreezesStrandIfNewVaultIsDown(t *testing.T) {
+func TestMoveCanBeCancelledWhileNewVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -140,7 +140,7 @@ func TestFilesAreMergedWhenUndoneMoveIsCancelled(t *testing.T) {
 	})
 }
 
-func TestMoveBegunByOlderWalletResumes(t *testing.T) {
+func TestWalletCanResumeMoveOfEarlierRelease(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.dropFromFolderRequests("path", "to", "freeze") // so that neither gate records the move
@@ -299,7 +299,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 	})
 }
 
-func TestGrantsAfterStrandChanges(t *testing.T) {
+func TestGrantSurvivesStrandEditButNotRemoval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -348,7 +348,7 @@ func TestGrantsAfterStrandChanges(t *testing.T) {
 	})
 }
 
-func TestUndeleteToPointInTime(t *testing.T) {
+func TestFilesCanBeRestoredToPointInTime(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -225,7 +225,7 @@ func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 	})
 }
 
-func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
+func TestMoveKeepsCopiesIfUpstreamLosesOriginals(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")

@@ -30,7 +30,7 @@ func (p *person) sheetKey(name string) jws.Multikey {
 	if err != nil {
 		return ""
 	}
-	return rogue.Must(rogue.Must(sheet.Parse(text)).KeyWithoutPassportCheck()).Public().Multikey()
+	return rogue.Must(rogue.Must(sheet.Parse(text)).UncheckedPrivateKey()).Public().Multikey()
 }
 
 // history returns the verified history of a passport.
@@ -217,7 +217,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 	return true
 }
 
-func TestSheetReplacementWhenQuotaIsExhausted(t *testing.T) {
+func TestSheetIsNotReplacedIfQuotaIsExhausted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -333,7 +333,7 @@ func TestNonInteractiveRecoveryRequiresUndoFlag(t *testing.T) {
 	})
 }
 
-func TestUndoingStrandMoveWarnsThatGrantCannotBeRenewed(t *testing.T) {
+func TestWalletWarnsOfLostGrantWhenUndoingMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.mustRun(d.moveArgs()...)

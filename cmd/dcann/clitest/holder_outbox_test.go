@@ -92,8 +92,8 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	return output
 }
 
-// TestRetryOfSupersededWrite repeats commands whose responses were lost, after the registry has accepted newer changes.
-func TestRetryOfSupersededWrite(t *testing.T) {
+// TestSupersededWriteIsSignedAgainOnRetry repeats commands whose responses were lost, after the registry has accepted newer changes.
+func TestSupersededWriteIsSignedAgainOnRetry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "safe", "daily", "vault", "sign")
@@ -168,7 +168,7 @@ func TestRapidStatusChangesAreAllAccepted(t *testing.T) {
 
 // The outbox is a file that holds a signed write until the registry has responded. These cases check when it is kept, reused and
 // removed.
-func TestOutboxRetention(t *testing.T) {
+func TestOutboxKeepsWriteUntilRegistryResponds(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, *person){
 		"saved before sending":                testSavedBeforeSending,

@@ -38,7 +38,7 @@ func withoutStrand(t *testing.T, id string) interceptor {
 	}
 }
 
-func TestPassportCommandsWithKeyFiles(t *testing.T) {
+func TestPassportCanBeManagedWithKeyFiles(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, keyHolder){
 		"lists strands on a new device": testStrandsOnNewDevice,

@@ -141,7 +141,7 @@ func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
 	})
 }
 
-func TestPassportMoveFailsIfDestinationIsRestoredDuringTransfer(t *testing.T) {
+func TestPassportMoveFailsIfDestinationIsRestoredMidway(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -165,7 +165,7 @@ func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
 	})
 }
 
-func TestPassportResolvesAfterLostMoveBackIsRepaired(t *testing.T) {
+func TestPassportResolvesAfterLostMoveIsRepaired(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -205,7 +205,7 @@ func TestWeakerKeyCanRepairMoveLostInRestore(t *testing.T) {
 
 // A restore of xa loses the passport's move back to xa, and so revives a removed key. A thief uses that key to move the passport
 // to xc, which was never restored. A resolver that saw the lost history must still reject the record.
-func TestResolverRejectsMoveSignedByRemovedKeyAfterRestore(t *testing.T) {
+func TestResolverRejectsMoveByKeyThatRestoreRevived(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")

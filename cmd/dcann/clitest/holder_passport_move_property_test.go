@@ -2,7 +2,7 @@ package clitest
 
 import "testing"
 
-// TestMovesSurviveRestores plays a random mix of moves, returns, key changes, backups and restores in three countries. After each
+// TestPassportMovesSurviveRandomRegistryRestores plays a random mix of moves, returns, key changes, backups and restores in three countries. After each
 // restore, the holder repairs the loss as the manual describes. New readers must then find the holder's current keys, and so must
 // readers who last resolved the passport at any earlier step. A move must be refused if and only if a restore has left the
 // destination with entries that differ from the passport's history. The e2e tests add more runs, and SEED selects different ones.
@@ -15,4 +15,4 @@ import "testing"
 //   - A second restore loses a change made before the first was repaired. TestMoveIsRepeatableAfterBothCountriesAreRestored covers one case.
 //   - The holder has replaced the strongest key since the backup, or uses a wallet that has not seen the last change.
 //   - The holder repairs with a weaker key. That works only for readers who last saw the backup's keys or the current keys.
-func TestMovesSurviveRestores(t *testing.T) { runJourney(t, 0) }
+func TestPassportMovesSurviveRandomRegistryRestores(t *testing.T) { runJourney(t, 0) }

@@ -77,7 +77,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 
 		// Take a backup. The restore will lose every later change.
 		var backup bytes.Buffer
-		d.check(v.gate.Load().Backup(t.Context(), &backup, true))
+		d.check(v.gate.Load().WriteBackup(t.Context(), &backup, true))
 		p.mustRun("vault", "add", "returns", "--class", purchases)
 		later := d.approve(p, "--strand", "purchases")
 		unwanted := d.approve(p, "--strand", "purchases")
@@ -134,7 +134,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 	})
 }
 
-func TestRevokeByCompanyName(t *testing.T) {
+func TestGrantCanBeRevokedByCompanyName(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -150,7 +150,7 @@ func TestRevokeByCompanyName(t *testing.T) {
 	})
 }
 
-func TestRevokeByGrantIDWorksWhenStrandListIsUnavailable(t *testing.T) {
+func TestGrantCanBeRevokedWithoutStrandList(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.phone.interceptPosts(badGateway) // private strands are read with a POST

@@ -61,7 +61,7 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	})
 }
 
-func TestUndeleteRecoversFilesAfterMoveIsPartlyRolledBack(t *testing.T) {
+func TestFilesCanBeUndeletedAfterRollbackDuringMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const writeAfterDisclosure = 4
 		if !checkUndeleteAfterRollback(t, writeAfterDisclosure) {

@@ -48,7 +48,7 @@ func TestHolderIsShownOtherGrantsToSameCompany(t *testing.T) {
 }
 
 // A sign-in reuses the company's grant, unless the company asks for older records than it did before.
-func TestSignInReusesGrantUnlessOlderRecordsAreRequested(t *testing.T) {
+func TestSignInNeedsNewGrantForOlderRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

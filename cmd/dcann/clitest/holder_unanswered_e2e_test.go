@@ -85,7 +85,7 @@ func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
 
 		// Restore the old vault to a backup that predates two grants. The phone has since moved both grants to the new vault.
 		var backup bytes.Buffer
-		d.check(old.gate.Load().Backup(t.Context(), &backup, true))
+		d.check(old.gate.Load().WriteBackup(t.Context(), &backup, true))
 		kept := d.approve(laptop)
 		ended := d.approve(laptop)
 		phone.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")

@@ -9,7 +9,7 @@ import (
 )
 
 // "passport recover" picks the operation to undo by itself if there is exactly one. If there are several, it lists them.
-func TestRecoveryAutoSelectsSoleUndoableOperation(t *testing.T) {
+func TestRecoveryChoosesTheOnlyUndoableOperation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		safe := keyFileOf(t, testkit.Key())

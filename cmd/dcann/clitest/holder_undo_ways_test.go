@@ -207,7 +207,7 @@ func TestEverySourceFileWithUndoLogicIsTested(t *testing.T) {
 	}
 }
 
-func TestKeyRotationAsksConfirmationIfDeviceMayBeLost(t *testing.T) {
+func TestKeyRotationNeedsConfirmationIfDeviceSeemsLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "next", "last", "grant", "auth")
@@ -257,7 +257,7 @@ func TestUndoingStrandChangeRestoresFilesAndGrants(t *testing.T) {
 	}
 }
 
-func TestFirstPassportCheckNotifiesOfUndoableChange(t *testing.T) {
+func TestUndoableChangeIsReportedOnFirstCheck(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "thief")

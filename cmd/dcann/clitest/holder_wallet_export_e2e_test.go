@@ -12,7 +12,7 @@ import (
 )
 
 // The export uses the production scrypt work factor, so this test takes seconds.
-func TestWalletExportAndImport(t *testing.T) {
+func TestWalletCanBeExportedAndImported(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) { testWalletRoundTrip(t, newKeyHolder(t)) })
 }
 

@@ -133,7 +133,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	})
 }
 
-func TestApproveRejectsInvalidRequests(t *testing.T) {
+func TestInvalidGrantRequestCannotBeApproved(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -251,7 +251,7 @@ func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 	})
 }
 
-func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
+func TestRecoveryUndoesChangesByStolenDevice(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		thief, id := d.addHolder(d.addVault("Vault")) // the thief has the holder's device

@@ -46,7 +46,7 @@ func (p *person) readOnlyKey() string {
 
 // A signed change is saved before it is sent, so that a retry sends the same one. Saving it must work even if the key's directory
 // is read-only.
-func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
+func TestWriteSucceedsIfKeyDirectoryIsReadOnly(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -78,7 +78,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 
 // "strand add" fails if the wallet directory is unusable. If there is no wallet directory, the command succeeds only with --yes,
 // and prints the digest that is needed to remove the strand later.
-func TestStrandAddRequiresYesFlagWithoutWalletDirectory(t *testing.T) {
+func TestAddingStrandWithoutWalletNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "vault")

@@ -11,7 +11,7 @@ import (
 
 // "org accredit" signs only if the applicant's domain lists the applicant's identifier. It signs only the details that the
 // operator was shown.
-func TestAccreditCommandSafetyChecks(t *testing.T) {
+func TestAccreditationRequiresProofOfDomain(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, key := devNode(t)
 		p := newPerson(t, address, "shop.pem")

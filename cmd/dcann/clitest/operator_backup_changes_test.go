@@ -108,7 +108,7 @@ func TestPointInTimeRestoreCanStopInsideChangeFile(t *testing.T) {
 	})
 }
 
-func TestRestoreRequiresLastCheckpointKeyToBeTrusted(t *testing.T) {
+func TestRestoreFailsIfLatestCheckpointKeyIsUntrusted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -269,7 +269,7 @@ func TestBackupReplacesDeletedChangeFile(t *testing.T) {
 }
 
 // Each gap in the chain of change files triggers an extra full backup, but at most three are taken between two regular backups.
-func TestChangeFileGapsTriggerAtMostThreeFullBackups(t *testing.T) {
+func TestAtMostThreeExtraFullBackupsAreTaken(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()

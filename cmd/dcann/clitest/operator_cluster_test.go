@@ -66,9 +66,9 @@ func TestClusterUpgradeFailsIfMemberRunsOlderRelease(t *testing.T) {
 	})
 }
 
-// TestClusterRemoveHonoursRetryFlag checks that --retry also works for operator commands. If the first attempt removed the member
+// TestMemberRemovalHonoursRetryFlag checks that --retry also works for operator commands. If the first attempt removed the member
 // but its response was lost, the retry gets "not found", and the command still succeeds.
-func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
+func TestMemberRemovalHonoursRetryFlag(t *testing.T) {
 	t.Parallel()
 	refuse := func(w http.ResponseWriter, kind registry.Kind) {
 		p := wire.ProblemOf(registry.Errorf(kind, "told by the test"))

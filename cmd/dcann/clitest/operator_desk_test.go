@@ -8,7 +8,7 @@ import (
 )
 
 // This test covers the whole path from the clerk page to the signed decision. Package accreditation tests the page's rules.
-func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
+func TestDecisionOnClerkPageCanBeSubmitted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Seller")

@@ -29,7 +29,7 @@ func TestNewClusterKeepsDeadVotersByDefault(t *testing.T) {
 	})
 }
 
-func TestClusterRenewPrintsWrittenFilesAsJSON(t *testing.T) {
+func TestCertificateRenewalListsItsFilesAsJSON(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		p.runLine("cluster init --dir ./D --country xa %s", nodeFlagsFor("--node", "1"))
@@ -39,6 +39,6 @@ func TestClusterRenewPrintsWrittenFilesAsJSON(t *testing.T) {
 	})
 }
 
-func TestOrgStatusUsageErrorSuggestsOrgShow(t *testing.T) {
+func TestMisusedOrgStatusCommandSuggestsAlternative(t *testing.T) {
 	expectOutput(t, nil, "org status DID", program.ExitUsage, "dcann org show DID")
 }

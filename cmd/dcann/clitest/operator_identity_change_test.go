@@ -130,7 +130,7 @@ func TestApprovalUsesTimeOfPresignedUpdate(t *testing.T) {
 	})
 }
 
-func TestAccreditOnlyWarnsIfUnchangedDomainFailsVerification(t *testing.T) {
+func TestUnchangedDomainDoesNotBlockAccreditation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
@@ -142,7 +142,7 @@ func TestAccreditOnlyWarnsIfUnchangedDomainFailsVerification(t *testing.T) {
 	})
 }
 
-func TestRenamingPendingOrganisationGivesNoAccreditationWarning(t *testing.T) {
+func TestPendingOrganisationCanBeRenamedWithoutWarning(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// The organisation has never been accredited.
 		p := registerProvider(t)
@@ -163,7 +163,7 @@ func (p accreditedProvider) atTerminal(answer, line string) commandResult {
 	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
 }
 
-func TestAccreditationLossWarningSuggestsSaferCommand(t *testing.T) {
+func TestSaferCommandIsSuggestedBeforeAccreditationIsLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "0", "--name Other")

@@ -11,7 +11,7 @@ import (
 )
 
 // Every link on the page at GET / must work. The test needs a whole node, because package api alone does not serve the explorer.
-func TestIndexPageOfANode(t *testing.T) {
+func TestNodeServesIndexPageWithWorkingLinks(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		newPerson(t, address).mustRun("trust", "--retry", "2m") // waits for the first checkpoint
@@ -23,7 +23,7 @@ func TestIndexPageOfANode(t *testing.T) {
 	})
 }
 
-func TestIndexPageOfAResolver(t *testing.T) {
+func TestResolverServesIndexPageWithWorkingLinks(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		node, _ := devNode(t)
 		p := newPerson(t, node)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestNextPolicyWarnsIfKeyIsRestrictedOrPromoted(t *testing.T) {
+func TestPolicyUpdateWarnsIfKeyRightsChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.nodes["xa"].Stop(os.Interrupt)
@@ -34,7 +34,7 @@ func TestNextPolicyWarnsIfKeyIsRestrictedOrPromoted(t *testing.T) {
 
 // Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes them, as the
 // given flags imply.
-func TestPolicyNextSuggestionsAfterRefusal(t *testing.T) {
+func TestRefusedPolicyUpdateSuggestsWorkingCommands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)
 		p := newPerson(t, "http://"+address, "main", "spare", "daily", "second")

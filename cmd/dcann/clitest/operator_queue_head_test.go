@@ -10,7 +10,7 @@ import (
 
 // An applicant renames itself after the queue was exported as CSV. No matter how the reviewer has edited the file, "org accredit"
 // must detect the change from the row's "head" cell, which names the reviewed operation.
-func TestAccreditDetectsApplicantRenameAfterCSVExport(t *testing.T) {
+func TestAccreditationFailsIfApplicantChangedSinceReview(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Tea Shop")

@@ -35,7 +35,7 @@ func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
 	}
 }
 
-func TestBackupFileSelectionForRestore(t *testing.T) {
+func TestRestoreChoosesTheRightBackupFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -204,7 +204,7 @@ func TestRestoreFallsBackToOtherBackupsAndChangeFiles(t *testing.T) {
 	})
 }
 
-func TestConfigCheckWarnsOfBucketWithoutRecipient(t *testing.T) {
+func TestConfigCheckWarnsIfBucketBackupsAreUnencrypted(t *testing.T) {
 	p := newPerson(t, "")
 	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()

@@ -93,7 +93,7 @@ func TestZoneEntryLeavesUnmentionedKeysAndFieldsUnchanged(t *testing.T) {
 
 // The first policy lists no checkpoint key. When the second policy introduces a new key, the original key thus appears in no
 // policy. The zone entry must still retire the original key.
-func TestZoneEntryRetiresKeyThatNoPolicyLists(t *testing.T) {
+func TestZoneEntryRetiresKeyAbsentFromAllPolicies(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		c := b.decide(b.writeEntry("add", "--add-checkpoint-key ./next"))

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// TestEncryptedBackupsOfEachServer takes three encrypted backups of each server with --keep 2, and restores the last.
-func TestEncryptedBackupsOfEachServer(t *testing.T) {
+// TestEveryServerCanRestoreEncryptedBackup takes three encrypted backups of each server with --keep 2, and restores the last.
+func TestEveryServerCanRestoreEncryptedBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
 

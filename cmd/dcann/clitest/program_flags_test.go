@@ -83,7 +83,7 @@ func TestFlagsSetBySystemdUnitsCanBeRepeated(t *testing.T) {
 				t.Errorf("dcann %s has no --%s", name, flag)
 			}
 			s := &program.Session{Args: []string{"--" + flag + "=1", "--" + flag + "=0"}}
-			if err := cli.RejectIneffectiveFlags(s, c, c.Flags()); err != nil {
+			if err := cli.RejectIgnoredFlags(s, c, c.Flags()); err != nil {
 				t.Errorf("dcann %s: %v", name, err)
 			}
 		}
@@ -104,7 +104,7 @@ func TestBackupCommandAllowsRepeatedFlags(t *testing.T) {
 
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			s := &program.Session{Args: []string{"--" + f.Name + "=1", "--" + f.Name + "=0"}}
-			if err := cli.RejectIneffectiveFlags(s, c, c.Flags()); err != nil {
+			if err := cli.RejectIgnoredFlags(s, c, c.Flags()); err != nil {
 				t.Errorf("dcann %s: %v", name, err)
 			}
 		})

@@ -118,12 +118,12 @@ func TestHelpOmitsGlobalFlagsThatCommandIgnores(t *testing.T) {
 	}
 }
 
-// help.Install makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
+// help.AddToRootCommand makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
 func TestAliasDoesNotShadowCommand(t *testing.T) {
 	t.Parallel()
 	group := &cobra.Command{Use: "group"}
 	group.AddCommand(&cobra.Command{Use: "list"}, &cobra.Command{Use: "ls"}, &cobra.Command{Use: "rm"})
-	help.Install(group)
+	help.AddToRootCommand(group)
 
 	for typed, want := range map[string]string{"list": "list", "ls": "ls", "rm": "rm", "remove": "rm"} {
 		if c, _, err := group.Find([]string{typed}); err != nil || c.Name() != want {
@@ -132,7 +132,7 @@ func TestAliasDoesNotShadowCommand(t *testing.T) {
 	}
 }
 
-func TestLowLevelCommandHelpPointsToHighLevelCommand(t *testing.T) {
+func TestHelpOfLowLevelCommandSuggestsUsualCommand(t *testing.T) {
 	t.Parallel()
 	for lower, usual := range map[string]string{
 		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",

@@ -27,9 +27,9 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// TestServerBehaviourBehindCachingLoadBalancer checks what caches and load balancers rely on. Every response from every listener has
+// TestServersWorkBehindCachingLoadBalancer checks what caches and load balancers rely on. Every response from every listener has
 // a Cache-Control header. After SIGTERM, a server fails /readyz but keeps serving requests.
-func TestServerBehaviourBehindCachingLoadBalancer(t *testing.T) {
+func TestServersWorkBehindCachingLoadBalancer(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
 	paths := pathsToWalk(t, f.alice)

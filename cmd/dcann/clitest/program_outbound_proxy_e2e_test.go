@@ -55,7 +55,7 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 
 // With --proxy-all, commands and servers must reach two external hosts: an organisation's domain, and a registry that the root
 // zone lists. Both have a public address that only the proxy can reach. The proxy connects every tunnel to the test's own server.
-func TestProxyAllFlagReachesExternalHostsThroughProxy(t *testing.T) {
+func TestExternalHostsAreReachableThroughProxy(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // unroutable in the namespace
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
@@ -63,8 +63,8 @@ func TestProxyAllFlagReachesExternalHostsThroughProxy(t *testing.T) {
 	}
 }
 
-// This test is like TestProxyAllFlagReachesExternalHostsThroughProxy, but the host names do not resolve locally.
-func TestProxyByNameFlagReachesExternalHostsWithoutDNS(t *testing.T) {
+// This test is like TestExternalHostsAreReachableThroughProxy, but the host names do not resolve locally.
+func TestProxyCanBeUsedWithoutLocalDNS(t *testing.T) {
 	t.Parallel()
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n") {
 		checkOutboundProxy(t, " --proxy-by-name", "public.example", "auditor.example")
@@ -163,12 +163,12 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 
 // startThirdPartySite serves all test domains at 127.0.0.1:443, and writes its CA certificate to caFile.
 func startThirdPartySite(t *testing.T, caFile string, h http.HandlerFunc) (address string) {
-	authority, err := peer.NewAuthority("authority of a test", time.Now())
+	authority, err := peer.NewCertificateAuthority("authority of a test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 	ca, _, _ := authority.PEM()
-	cert, key, _ := authority.Issue("public.example", []string{"private.example", "auditor.example"}, time.Now(), time.Hour)
+	cert, key, _ := authority.IssueCertificate("public.example", []string{"private.example", "auditor.example"}, time.Now(), time.Hour)
 	pair, err := tls.X509KeyPair(cert, key)
 	if err = errors.Join(err, os.WriteFile(caFile, ca, 0o600)); err != nil {
 		t.Fatal(err)

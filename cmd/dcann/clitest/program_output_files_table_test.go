@@ -73,7 +73,7 @@ func directWrites(t *testing.T, source string) (found []string) {
 	return found
 }
 
-func TestCommandsWriteFilesOnlyThroughSessionWrite(t *testing.T) {
+func TestCommandsNeverWriteFilesDirectly(t *testing.T) {
 	t.Parallel()
 	const planted = `package planted; func run(out string) { write := durable.Replace; os.WriteFile(out, nil, 0o600) }`
 	if found := directWrites(t, planted); len(found) != 2 {

@@ -12,7 +12,7 @@ import (
 
 // The list has two rows, and the registry rate-limits only the first lookup. With --retry 0s, "dcann resolve" exits as
 // unavailable. With time to retry, it succeeds. In both cases it prints the results in the order of the list.
-func TestRateLimitedListRowsAreRetried(t *testing.T) {
+func TestBulkLookupIsRetriedAfterRateLimit(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		first := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 		second := registry.NewID("xz", registry.OpIDOf([32]byte{2}))
@@ -39,7 +39,7 @@ func TestRateLimitedListRowsAreRetried(t *testing.T) {
 }
 
 // A rate-limited lookup exits with ExitUnavailable, and a rate-limited write with ExitRefused.
-func TestRateLimitExitCodes(t *testing.T) {
+func TestRateLimitedReadsAndWritesExitDifferently(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			body, _ := wire.Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestGrantLifecycleWithRealProcesses runs three voters and a gate as separate processes, in real time. A busy machine can cause
+// TestGrantsWorkWithRealServerProcesses runs three voters and a gate as separate processes, in real time. A busy machine can cause
 // an election at any moment, so failed commands are retried.
-func TestGrantLifecycleWithRealProcesses(t *testing.T) {
+func TestGrantsWorkWithRealServerProcesses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	initCluster := "cluster init --country xz --log-host localhost --set admin=off --set min-free=1MiB --dir " + dir

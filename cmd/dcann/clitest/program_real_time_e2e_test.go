@@ -24,9 +24,9 @@ import (
 
 // These tests run in real time, because they would hang in a synctest bubble.
 
-// In TestBulkCommandsWithSameCSVFile, a provider accepts the strands in a CSV file, and a company resolves and watches the same
+// In TestBulkCommandsAcceptTheSameCSVFile, a provider accepts the strands in a CSV file, and a company resolves and watches the same
 // file.
-func TestBulkCommandsWithSameCSVFile(t *testing.T) {
+func TestBulkCommandsAcceptTheSameCSVFile(t *testing.T) {
 	t.Parallel()
 	d := &deployment{t: t}
 	d.address, d.accreditation = devNode(t)
@@ -115,7 +115,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 
 // A provider manages a running gate with the subcommands of "dcann gate". expectGate takes the expected exit code, a part of the
 // expected output, and then the arguments.
-func TestGateProviderCommands(t *testing.T) {
+func TestProviderCanManageGateFromCommandLine(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "")
 	ctx := t.Context()

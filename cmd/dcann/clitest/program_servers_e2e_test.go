@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
-// TestBehaviourCommonToAllServers checks the behaviour that docs/reference/configuration.md promises for all
+// TestEveryServerBehavesAsDocumented checks the behaviour that docs/reference/configuration.md promises for all
 // servers.
-func TestBehaviourCommonToAllServers(t *testing.T) {
+func TestEveryServerBehavesAsDocumented(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
 	for _, s := range serverCases(t, f) {

@@ -41,7 +41,7 @@ func TestFlagCanBeDisabledIfHelpSaysSo(t *testing.T) {
 	}
 }
 
-func TestWarningWhenZeroSettingMeansDefault(t *testing.T) {
+func TestConfigCheckWarnsIfZeroMeansDefault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		for setting, want := range map[string]string{

@@ -162,8 +162,8 @@ func TestGateSurvivesKills(t *testing.T) {
 	}
 }
 
-// TestGateOnAFullDisk fills the gate's disk, first down to --min-free and then to the last byte.
-func TestGateOnAFullDisk(t *testing.T) {
+// TestGateSurvivesFullDisk fills the gate's disk, first down to --min-free and then to the last byte.
+func TestGateSurvivesFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := smallDisk(t, 64)
 	f := newGateFixture(t, filepath.Join(disk, "d"))

@@ -63,8 +63,8 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	c.expectShopRead(revoked, grant.Revoked)
 }
 
-// TestGateUnderAServiceManager runs a gate with the environment that its systemd unit provides.
-func TestGateUnderAServiceManager(t *testing.T) {
+// TestGateRunsUnderServiceManager runs a gate with the environment that its systemd unit provides.
+func TestGateRunsUnderServiceManager(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "")
 
@@ -219,7 +219,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 // "gate customer erase" lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because
 // the erasure may still find and delete orphans.
-func TestCustomerErasureNeedsConfirmationIfOrphanListingFails(t *testing.T) {
+func TestErasureNeedsConfirmationIfOrphansAreUnknown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"

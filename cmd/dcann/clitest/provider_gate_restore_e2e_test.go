@@ -21,7 +21,7 @@ import (
 
 // TestGateIsRestoredFromBucketAlone is not parallel, because the secrets are in the environment.
 func TestGateIsRestoredFromBucketAlone(t *testing.T) {
-	endpoint := storagetest.MinIO(t)
+	endpoint := storagetest.StartMinIO(t)
 	f := newGateFixture(t, "")
 	f.backUpToBucket(endpoint)
 	restore := "restore --identity backup-key.txt"

@@ -65,7 +65,7 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 
 // A gate that stores files in a bucket restores the newest backup. Any other gate restores the newest backup that includes file
 // contents.
-func TestGateTestRestorePicksSameBackupAsRealRestore(t *testing.T) {
+func TestRehearsedAndRealRestoresChooseSameBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()

@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestGateMigrationToPostgresAndS3 restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
+// TestGateCanBeMigratedToPostgresAndS3 restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
 // them. It is not parallel, because the secrets are in the environment.
-func TestGateMigrationToPostgresAndS3(t *testing.T) {
+func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 	endpoint := storagetest.StartS3(t)
 	database := storagetest.StartPostgres(t)(t)
 	t.Setenv("PGPASSWORD", storagetest.Password)

@@ -94,7 +94,7 @@ func TestCustomerCanBeBilledAndErased(t *testing.T) {
 
 // A restore must never bring a revoked grant back. The test backs up a gate with two grants, revokes one, and restores with and
 // without the revocation journal.
-func TestGateBackupAndRestore(t *testing.T) {
+func TestGateRestoreNeverRevivesRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()

@@ -326,7 +326,7 @@ func TestProviderHelpExamplesWorkInProduction(t *testing.T) {
 	})
 }
 
-func TestGateInitValidation(t *testing.T) {
+func TestGateInitRejectsInvalidFlags(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		const gateInit = "gate init --dir ./vault --trust ./trust.txt --name Vault "

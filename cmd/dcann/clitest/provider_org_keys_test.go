@@ -35,7 +35,7 @@ func TestAcceptanceIsValidUntilKeyIsDeclaredStolen(t *testing.T) {
 }
 
 // The advice to accept strands again must also appear when the update is only prepared for offline signing.
-func TestOfflineStolenKeyUpdateSuggestsAcceptingStrandsAgain(t *testing.T) {
+func TestReportingStolenKeyOfflineSuggestsReacceptingStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		code, _, output := p.run(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)
@@ -49,7 +49,7 @@ func TestOfflineStolenKeyUpdateSuggestsAcceptingStrandsAgain(t *testing.T) {
 
 // "passport recover" removes the keys named by --remove, and reports which keys remain. The first grant key and auth key have the
 // IDs grant-1 and auth-1.
-func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
+func TestPassportRecoveryRemovesSpecifiedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe.pem", "phone.pem", "grant.pem", "auth.pem", "new.pem")

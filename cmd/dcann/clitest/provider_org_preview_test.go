@@ -64,7 +64,7 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	})
 }
 
-func TestNoAccreditationWarningWhenOrgRenameIsUndone(t *testing.T) {
+func TestUndoingRenameDoesNotWarnAboutAccreditation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --rotation ./owner.pem,./new.pem").expect(program.ExitOK)

@@ -113,7 +113,7 @@ func TestExplorerShowsConsistentOrganisationStatus(t *testing.T) {
 	})
 }
 
-func TestExplorerSearchForSuspendedOrRevokedOrganisation(t *testing.T) {
+func TestExplorerCanFindSuspendedOrganisation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.setStatus(a.apply("Vault Two", "--domain", "two.example"), "active")

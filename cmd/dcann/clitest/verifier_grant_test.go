@@ -15,7 +15,7 @@ import (
 
 // "dcann verify" checks a grant against the bundle of the holder's passport. The test repeats the check after the signing key is
 // retired and removed.
-func TestVerifyGrantOffline(t *testing.T) {
+func TestGrantCanBeVerifiedOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "owner.pem", "grant.pem", "other.pem")

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestRunHistoryIncludesOnlyBackupsMadeWhileRunning(t *testing.T) {
+func TestUptimeHistoryExcludesBackupsMadeWhileStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		data := t.TempDir()
 		later := func() time.Time {
@@ -46,7 +46,7 @@ func TestRunHistoryIncludesOnlyBackupsMadeWhileRunning(t *testing.T) {
 	})
 }
 
-func TestRunHistoryIncludesBackupsOfEarlierRelease(t *testing.T) {
+func TestUptimeHistoryIncludesBackupsOfEarlierRelease(t *testing.T) {
 	for _, inherited := range []bool{false, true} {
 		data := t.TempDir()
 		made := time.Now().Add(-time.Hour).Truncate(time.Second)

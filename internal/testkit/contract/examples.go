@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Body is one media type of a request or a response.
-type Body struct {
+// BodySpec is one media type of a request or a response.
+type BodySpec struct {
 	Pointer   string // resolved JSON pointer to the media type object
 	MediaType string
 	Examples  map[string]any // example values, by name
@@ -15,8 +15,8 @@ type Body struct {
 
 // RequestAndResponseBodies returns the request and response bodies of the operations for which "include" returns true. That
 // function receives the OpenAPI operation object.
-func (c *OpenAPISpec) RequestAndResponseBodies(include func(operation map[string]any) bool) []Body {
-	bodies := map[string]Body{}
+func (c *OpenAPISpec) RequestAndResponseBodies(include func(operation map[string]any) bool) []BodySpec {
+	bodies := map[string]BodySpec{}
 	paths, _ := c.ResolveJSONPointer("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) {
@@ -33,15 +33,15 @@ func (c *OpenAPISpec) RequestAndResponseBodies(include func(operation map[string
 			}
 		}
 	}
-	return slices.SortedFunc(maps.Values(bodies), func(a, b Body) int { return strings.Compare(a.Pointer, b.Pointer) })
+	return slices.SortedFunc(maps.Values(bodies), func(a, b BodySpec) int { return strings.Compare(a.Pointer, b.Pointer) })
 }
 
 // addBodies adds the media types of the request body or the response at a pointer.
-func (c *OpenAPISpec) addBodies(bodies map[string]Body, pointer string) {
+func (c *OpenAPISpec) addBodies(bodies map[string]BodySpec, pointer string) {
 	_, pointer = c.ResolveJSONPointer(pointer)
 	content, _ := c.ResolveJSONPointer(pointer + "/content")
 	for mediaType := range content {
-		body := Body{Pointer: pointer + "/content" + member(mediaType), MediaType: mediaType, Examples: map[string]any{}}
+		body := BodySpec{Pointer: pointer + "/content" + member(mediaType), MediaType: mediaType, Examples: map[string]any{}}
 		examples, _ := c.ResolveJSONPointer(body.Pointer + "/examples")
 		for name := range examples {
 			example, _ := c.ResolveJSONPointer(body.Pointer + "/examples/" + name)
@@ -51,7 +51,7 @@ func (c *OpenAPISpec) addBodies(bodies map[string]Body, pointer string) {
 	}
 }
 
-// Validate checks a value against the schema of a body.
-func (c *OpenAPISpec) Validate(body Body, value any) error {
+// ValidateBody checks a value against the schema of a body.
+func (c *OpenAPISpec) ValidateBody(body BodySpec, value any) error {
 	return c.validate(body.Pointer+"/schema", value)
 }

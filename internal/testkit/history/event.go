@@ -30,19 +30,19 @@ const (
 
 func (o Outcome) String() string { return [...]string{"ok", "refused", "unknown"}[o] }
 
-// UnknownReturnTime is the Event.Return of a call whose outcome is unknown.
+// UnknownReturnTime is the RequestEvent.Return of a call whose outcome is unknown.
 const UnknownReturnTime = time.Duration(math.MaxInt64)
 
-// Special values of Event.Staleness. NoStaleness means that the header is missing, which is a violation if the read returned a
+// Special values of RequestEvent.Staleness. NoStaleness means that the header is missing, which is a violation if the read returned a
 // record. UnknownStaleness means that the node does not know its staleness, which is a violation for a bounded read.
 const (
 	NoStaleness      time.Duration = -1
 	UnknownStaleness time.Duration = math.MaxInt64 / 2
 )
 
-// Event is one client request about one passport, with its response. Call and Return are times since the run began, on one
+// RequestEvent is one client request about one passport, with its response. Call and Return are times since the run began, on one
 // monotonic clock.
-type Event struct {
+type RequestEvent struct {
 	Client       int
 	Node         string
 	Call, Return time.Duration
@@ -69,22 +69,22 @@ type Event struct {
 }
 
 // shows reports whether the event is a read that observed the passport's state, which may be "not found".
-func (e *Event) shows() bool {
+func (e *RequestEvent) shows() bool {
 	return e.Action == Read && (e.Outcome == OK || e.Outcome == Refused && e.Refusal == registry.NotFound)
 }
 
 // reaches reports whether the event observed a state that includes the operation with this seq.
-func (e *Event) reaches(seq uint64) bool { return e.Outcome == OK && e.Seq >= seq }
+func (e *RequestEvent) reaches(seq uint64) bool { return e.Outcome == OK && e.Seq >= seq }
 
 // PassportHistory is a passport and all calls about it, in any order.
 type PassportHistory struct {
 	ID     registry.ID
-	Events []Event
+	Events []RequestEvent
 }
 
 // AckedOperations returns the passport's operations that some node acknowledged, each with its first acknowledgement.
-func (s *PassportHistory) AckedOperations() map[registry.OpID]Event {
-	acked := map[registry.OpID]Event{}
+func (s *PassportHistory) AckedOperations() map[registry.OpID]RequestEvent {
+	acked := map[registry.OpID]RequestEvent{}
 	for _, e := range s.Events {
 		if e.Action != Submit || e.Outcome != OK {
 			continue
@@ -129,7 +129,7 @@ const (
 )
 
 // String formats the event as one line: the time, the client, the node, the request and the response.
-func (e Event) String() string {
+func (e RequestEvent) String() string {
 	what := fmt.Sprintf("%s read, min_index %d", e.Level, e.MinIndex)
 	if e.Action == Submit {
 		what = fmt.Sprintf("submit %s on %s", short(e.Op), short(e.Prev))

@@ -13,7 +13,7 @@ import (
 // covers.
 func freshness(s *PassportHistory) []Violation {
 	var found []Violation
-	say := func(kind ViolationKind, e *Event, format string, args ...any) {
+	say := func(kind ViolationKind, e *RequestEvent, format string, args ...any) {
 		detail := fmt.Sprintf("%s read at %s by client %d, called %v: ", e.Level, e.Node, e.Client, e.Call)
 		found = append(found, Violation{kind, s.ID, detail + fmt.Sprintf(format, args...)})
 	}
@@ -45,7 +45,7 @@ func freshness(s *PassportHistory) []Violation {
 	return found
 }
 
-func (e *Event) seen() string {
+func (e *RequestEvent) seen() string {
 	if e.Outcome != OK {
 		return "no record"
 	}

@@ -24,8 +24,8 @@ func opID(n int) registry.OpID {
 }
 
 // The "wrote" helper returns a submission of operation n, which builds on n-1 and was acknowledged with index 10n.
-func wrote(client, call, ret, n int) Event {
-	return Event{
+func wrote(client, call, ret, n int) RequestEvent {
+	return RequestEvent{
 		Client:   client,
 		Node:     "n1",
 		Call:     ms(call),
@@ -41,7 +41,7 @@ func wrote(client, call, ret, n int) Event {
 }
 
 // The "lost" helper returns a submission of operation n that got no response, so its outcome is unknown.
-func lost(client, call, n int) Event {
+func lost(client, call, n int) RequestEvent {
 	e := wrote(client, call, 0, n)
 	e.Return = UnknownReturnTime
 	e.Outcome = Unknown
@@ -52,8 +52,8 @@ func lost(client, call, n int) Event {
 
 // The "refused" helper returns a rejected submission of operation n on top of prev. The head parameter is the newest operation,
 // as the rejection reported it.
-func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event {
-	return Event{
+func refused(client, call, ret, n, prev int, kind registry.Kind, head int) RequestEvent {
+	return RequestEvent{
 		Client:  client,
 		Node:    "n2",
 		Call:    ms(call),
@@ -68,8 +68,8 @@ func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event
 }
 
 // The "saw" helper returns a read that showed operation n, or "not found" if n is 0.
-func saw(client, call, ret, n int, consistency wire.Consistency) Event {
-	e := Event{
+func saw(client, call, ret, n int, consistency wire.Consistency) RequestEvent {
+	e := RequestEvent{
 		Client: client, Node: "n3", Call: ms(call), Return: ms(ret), Action: Read, Level: consistency, Outcome: OK, Head: opID(n),
 	}
 	if n == 0 {
@@ -83,7 +83,7 @@ func saw(client, call, ret, n int, consistency wire.Consistency) Event {
 }
 
 // The "with" helper returns a changed copy of an event.
-func with(e Event, change func(*Event)) Event {
+func with(e RequestEvent, change func(*RequestEvent)) RequestEvent {
 	change(&e)
 	return e
 }
@@ -95,65 +95,65 @@ const (
 )
 
 // Check must find exactly the listed violations in one passport's history, and WriteHTML must be able to render that history.
-func TestCheckClassifiesViolations(t *testing.T) {
+func TestViolationsInHistoryAreClassified(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
-		events []Event
+		events []RequestEvent
 		want   []ViolationKind
 	}{
 		// Correct histories.
-		{"one after the other", []Event{wrote(1, 0, 1, 1), saw(2, 2, 3, 1, lin), wrote(1, 4, 5, 2), saw(2, 6, 7, 2, lin)}, nil},
-		{"a read beside a write shows either", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 1, lin), saw(3, 5, 6, 2, lin)}, nil},
-		{"a loser is told of the winner", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 5, 2), refused(2, 2, 6, 7, 1, registry.Conflict, 2)}, nil},
-		{"the same operation again", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), wrote(2, 4, 5, 1), saw(2, 6, 7, 2, lin)}, nil},
-		{"unknown, and seen later", []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 50, 51, 1, lin), saw(2, 90, 91, 2, lin)}, nil},
-		{"unknown, and never", []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 50, 51, 1, lin)}, nil},
-		{"unknown, then confirmed by a second call", []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), wrote(1, 9, 10, 2), saw(2, 11, 12, 2, lin)}, nil},
-		{"unknown, overtaken by another", []Event{wrote(1, 0, 1, 1), refused(1, 20, 21, 9, 8, registry.Conflict, 2), lost(1, 2, 2), saw(2, 22, 23, 2, lin)}, nil},
-		{"not there yet", []Event{saw(2, 0, 1, 0, lin), refused(2, 2, 3, 2, 1, registry.NotFound, 0), wrote(1, 4, 5, 1)}, nil},
-		{"stale within what it says", []Event{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *Event) { e.Staleness = 2 * time.Second })}, nil},
-		{"stale on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *Event) { e.Staleness = UnknownStaleness })}, nil},
+		{"one after the other", []RequestEvent{wrote(1, 0, 1, 1), saw(2, 2, 3, 1, lin), wrote(1, 4, 5, 2), saw(2, 6, 7, 2, lin)}, nil},
+		{"a read beside a write shows either", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 1, lin), saw(3, 5, 6, 2, lin)}, nil},
+		{"a loser is told of the winner", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 5, 2), refused(2, 2, 6, 7, 1, registry.Conflict, 2)}, nil},
+		{"the same operation again", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), wrote(2, 4, 5, 1), saw(2, 6, 7, 2, lin)}, nil},
+		{"unknown, and seen later", []RequestEvent{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 50, 51, 1, lin), saw(2, 90, 91, 2, lin)}, nil},
+		{"unknown, and never", []RequestEvent{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 50, 51, 1, lin)}, nil},
+		{"unknown, then confirmed by a second call", []RequestEvent{wrote(1, 0, 1, 1), lost(1, 2, 2), wrote(1, 9, 10, 2), saw(2, 11, 12, 2, lin)}, nil},
+		{"unknown, overtaken by another", []RequestEvent{wrote(1, 0, 1, 1), refused(1, 20, 21, 9, 8, registry.Conflict, 2), lost(1, 2, 2), saw(2, 22, 23, 2, lin)}, nil},
+		{"not there yet", []RequestEvent{saw(2, 0, 1, 0, lin), refused(2, 2, 3, 2, 1, registry.NotFound, 0), wrote(1, 4, 5, 1)}, nil},
+		{"stale within what it says", []RequestEvent{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *RequestEvent) { e.Staleness = 2 * time.Second })}, nil},
+		{"stale on a node that does not know", []RequestEvent{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *RequestEvent) { e.Staleness = UnknownStaleness })}, nil},
 
 		// Violations of linearizability.
-		{"a lost write", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 7, 1, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
-		{"a lost write, seen by a read", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), saw(2, 4, 5, 1, lin)}, []ViolationKind{StaleRead, StalerThanStated}},
-		{"two winners", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), with(wrote(2, 4, 5, 3), func(e *Event) { e.Prev = opID(1) })}, []ViolationKind{NotLinearizable}},
-		{"a write that none submitted", []Event{wrote(1, 0, 1, 1), saw(2, 2, 3, 5, lin)}, []ViolationKind{StaleRead}},
-		{"a linearizable read goes back", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 2, lin), saw(3, 5, 6, 1, lin)}, []ViolationKind{StaleRead}},
-		{"a linearizable read finds nothing", []Event{wrote(1, 0, 1, 1), saw(2, 3, 4, 0, lin)}, []ViolationKind{StaleRead, StalerThanStated}},
-		{"refused though it was the head", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
-		{"not found though it was made", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.NotFound, 0)}, []ViolationKind{FalseRefusal}},
-		{"refused by what a read has shown to be past", []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 5, 6, 2, lin), refused(2, 7, 8, 3, 2, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
-		{"forbidden", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Forbidden, 0)}, []ViolationKind{FalseRefusal}},
-		{"gone", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Gone, 0)}, []ViolationKind{FalseRefusal}},
-		{"a known operation refused", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 2, 1, registry.Conflict, 2)}, []ViolationKind{FalseRefusal}},
-		{"a conflict with a head of the future", []Event{wrote(1, 0, 1, 1), refused(2, 2, 3, 7, 6, registry.Conflict, 2), wrote(1, 4, 5, 2)}, []ViolationKind{FalseRefusal}},
+		{"a lost write", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 7, 1, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
+		{"a lost write, seen by a read", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), saw(2, 4, 5, 1, lin)}, []ViolationKind{StaleRead, StalerThanStated}},
+		{"two winners", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), with(wrote(2, 4, 5, 3), func(e *RequestEvent) { e.Prev = opID(1) })}, []ViolationKind{NotLinearizable}},
+		{"a write that none submitted", []RequestEvent{wrote(1, 0, 1, 1), saw(2, 2, 3, 5, lin)}, []ViolationKind{StaleRead}},
+		{"a linearizable read goes back", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 2, lin), saw(3, 5, 6, 1, lin)}, []ViolationKind{StaleRead}},
+		{"a linearizable read finds nothing", []RequestEvent{wrote(1, 0, 1, 1), saw(2, 3, 4, 0, lin)}, []ViolationKind{StaleRead, StalerThanStated}},
+		{"refused though it was the head", []RequestEvent{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
+		{"not found though it was made", []RequestEvent{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.NotFound, 0)}, []ViolationKind{FalseRefusal}},
+		{"refused by what a read has shown to be past", []RequestEvent{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 5, 6, 2, lin), refused(2, 7, 8, 3, 2, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
+		{"forbidden", []RequestEvent{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Forbidden, 0)}, []ViolationKind{FalseRefusal}},
+		{"gone", []RequestEvent{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Gone, 0)}, []ViolationKind{FalseRefusal}},
+		{"a known operation refused", []RequestEvent{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 2, 1, registry.Conflict, 2)}, []ViolationKind{FalseRefusal}},
+		{"a conflict with a head of the future", []RequestEvent{wrote(1, 0, 1, 1), refused(2, 2, 3, 7, 6, registry.Conflict, 2), wrote(1, 4, 5, 2)}, []ViolationKind{FalseRefusal}},
 
 		// Violations of the weaker read levels.
-		{"own write vanished", []Event{
+		{"own write vanished", []RequestEvent{
 			wrote(1, 0, 1, 1),
 			wrote(1, 2, 3, 2),
-			with(saw(1, 4, 5, 1, stale), func(e *Event) {
+			with(saw(1, 4, 5, 1, stale), func(e *RequestEvent) {
 				e.MinIndex = 20
 				e.Staleness = time.Minute
 			}),
 		}, []ViolationKind{OwnWriteGone}},
-		{"own record vanished", []Event{
+		{"own record vanished", []RequestEvent{
 			wrote(1, 0, 1, 1),
-			with(saw(1, 4, 5, 0, bounded), func(e *Event) {
+			with(saw(1, 4, 5, 0, bounded), func(e *RequestEvent) {
 				e.MinIndex = 10
 				e.Staleness = time.Second
 			}),
 		}, []ViolationKind{OwnWriteGone}},
-		{"staler than it says", []Event{
+		{"staler than it says", []RequestEvent{
 			wrote(1, 0, 1, 1),
 			wrote(1, 2, 3, 2),
-			with(saw(2, 2500, 2501, 1, bounded), func(e *Event) { e.Staleness = 2 * time.Second }),
+			with(saw(2, 2500, 2501, 1, bounded), func(e *RequestEvent) { e.Staleness = 2 * time.Second }),
 		}, []ViolationKind{StalerThanStated}},
-		{"bounded and too old", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = 6 * time.Second })}, []ViolationKind{TooStale}},
-		{"bounded on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = UnknownStaleness })}, []ViolationKind{TooStale}},
-		{"not a word of staleness", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, stale), func(e *Event) { e.Staleness = NoStaleness })}, []ViolationKind{TooStale}},
+		{"bounded and too old", []RequestEvent{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *RequestEvent) { e.Staleness = 6 * time.Second })}, []ViolationKind{TooStale}},
+		{"bounded on a node that does not know", []RequestEvent{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *RequestEvent) { e.Staleness = UnknownStaleness })}, []ViolationKind{TooStale}},
+		{"not a word of staleness", []RequestEvent{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, stale), func(e *RequestEvent) { e.Staleness = NoStaleness })}, []ViolationKind{TooStale}},
 	}
 
 	for _, tc := range tests {
@@ -199,7 +199,7 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 			t.Parallel()
 
 			// After operation 1, the competing operations 100 to 119 are each submitted three times, and never get a response.
-			events := []Event{wrote(1, 0, 1, 1)}
+			events := []RequestEvent{wrote(1, 0, 1, 1)}
 			for i := range 60 {
 				e := lost(1, 2+i, 100+i/3)
 				e.Prev = opID(1)
@@ -211,7 +211,7 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 				read.Seq = 1
 			}
 
-			v := Check(&PassportHistory{Events: append(events, read, with(read, func(e *Event) {
+			v := Check(&PassportHistory{Events: append(events, read, with(read, func(e *RequestEvent) {
 				e.Call = ms(902)
 				e.Return = ms(903)
 			}))}, 5*time.Second)
@@ -231,16 +231,16 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 // An operation has one position and a position has one operation, across all passports.
 func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	t.Parallel()
-	one := &PassportHistory{ID: "one", Events: []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
+	one := &PassportHistory{ID: "one", Events: []RequestEvent{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
 	tests := []struct {
 		name  string
-		other Event
+		other RequestEvent
 		want  int // the number of violations
 	}{
 		{"another operation elsewhere", wrote(1, 2, 3, 3), 0},
 		{"the same at the same place", wrote(2, 9, 10, 1), 0},
-		{"the same elsewhere", with(wrote(2, 9, 10, 1), func(e *Event) { e.Position = 5 }), 1},
-		{"another at the same place", with(saw(2, 9, 10, 4, stale), func(e *Event) { e.Position = 1 }), 1},
+		{"the same elsewhere", with(wrote(2, 9, 10, 1), func(e *RequestEvent) { e.Position = 5 }), 1},
+		{"another at the same place", with(saw(2, 9, 10, 4, stale), func(e *RequestEvent) { e.Position = 1 }), 1},
 	}
 
 	for _, tc := range tests {
@@ -250,7 +250,7 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 			if found := l.Add(one); len(found) > 0 {
 				t.Fatalf("first passport: got the violations %v, want none", found)
 			}
-			if found := l.Add(&PassportHistory{ID: "two", Events: []Event{tc.other}}); len(found) != tc.want {
+			if found := l.Add(&PassportHistory{ID: "two", Events: []RequestEvent{tc.other}}); len(found) != tc.want {
 				t.Errorf("got %v, want %d violations", found, tc.want)
 			}
 		})
@@ -266,7 +266,7 @@ func TestRegistryTimeMustLieBetweenSubmitAndAck(t *testing.T) {
 	// Operation 1 is first submitted at 10 s and first acknowledged at 13 s, so its time must lie between 5 s and 18 s.
 	s := &PassportHistory{
 		ID: "did:dcann:xa:b",
-		Events: []Event{
+		Events: []RequestEvent{
 			wrote(2, 19_000, 20_000, 1), lost(1, 10_000, 1), wrote(1, 12_000, 13_000, 1), lost(3, 1_000, 2),
 		},
 	}

@@ -2,7 +2,7 @@ package jsonlog
 
 import "testing"
 
-func TestCheck(t *testing.T) {
+func TestMalformedJSONLogIsRejected(t *testing.T) {
 	const start = `{"time":"t","level":"INFO","msg":"m"`
 	for log, isGood := range map[string]bool{
 		start + `,"a":true}` + "\n\n" + start + `,"a":false}` + "\n" + start + `,"a":null}`: true,

@@ -46,9 +46,9 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	return kill, nil
 }
 
-// AtExit runs a command after this process exits, even by SIGKILL, unless cancel is called first. Use it to undo anything that
+// RunCommandAtExit runs a command after this process exits, even by SIGKILL, unless cancel is called first. Use it to undo anything that
 // would keep a killed child from exiting, such as a frozen disk.
-func AtExit(command ...string) (cancel func(), err error) {
+func RunCommandAtExit(command ...string) (cancel func(), err error) {
 	waiter := exec.Command("/bin/sh", append([]string{"-c", `read _; exec "$@"`, "sh"}, command...)...)
 	waiter.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it must survive a signal to the caller's group
 	if _, err := waiter.StdinPipe(); err != nil {

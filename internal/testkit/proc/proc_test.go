@@ -71,7 +71,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 // The test runs itself as a child, which registers a command and then kills itself.
 func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 	if file := os.Getenv("PROC_TEST_FILE"); file != "" {
-		cancel, err := AtExit("touch", file)
+		cancel, err := RunCommandAtExit("touch", file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestAwaitErrorIncludesOutputOfExitedProcess(t *testing.T) {
 	}
 }
 
-func TestLaunchWithLogAppendsAcrossRuns(t *testing.T) {
+func TestLogFileIncludesOutputOfEveryRun(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	for _, script := range []string{"echo first", "echo second >&2"} {
 		p, err := LaunchWithLog(shell(script), path)

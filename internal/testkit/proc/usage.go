@@ -31,8 +31,8 @@ func (p *Process) CPUTime() (time.Duration, error) {
 	return time.Duration(user+system) * tick, err
 }
 
-// PeakMemory returns the process's peak resident set size, in bytes.
-func (p *Process) PeakMemory() (int64, error) {
+// PeakMemoryBytes returns the process's peak resident set size, in bytes.
+func (p *Process) PeakMemoryBytes() (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
 	if err != nil {
 		return 0, err

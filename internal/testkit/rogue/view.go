@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Snapshot is the state of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign appends to
+// Snapshot is the state of a Registry at one seal, with its signed checkpoint. It is immutable, except that FetchCosignature appends to
 // v.Note.
 type Snapshot struct {
 	proof.Checkpoint
@@ -85,8 +85,8 @@ func (v Snapshot) WitnessRequest(oldSize int64) wire.AddCheckpoint {
 	return wire.AddCheckpoint{Old: oldSize, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 
-// Cosign requests a cosignature from the witness at witnessURL, and appends it to the checkpoint's note.
-func (v *Snapshot) Cosign(ctx context.Context, witnessURL string) error {
+// FetchCosignature requests a cosignature from the witness at witnessURL, and appends it to the checkpoint's note.
+func (v *Snapshot) FetchCosignature(ctx context.Context, witnessURL string) error {
 	w := client.Witness{URL: witnessURL, Transport: &http.Transport{DisableKeepAlives: true}}
 	line, err := w.Add(ctx, v.WitnessRequest(0))
 	if size, ok := errors.AsType[wire.WitnessSize](err); ok {
@@ -100,7 +100,7 @@ func (v *Snapshot) Cosign(ctx context.Context, witnessURL string) error {
 
 // SealWithProof returns the seal with its proof.
 func (v Snapshot) SealWithProof() proof.Sealed {
-	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveLeaf(v.Size-1, v))), Seal: v.seal}
+	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveInclusion(v.Size-1, v))), Seal: v.seal}
 }
 
 // Bundle returns a record's proof, without pagination. If id is empty, it proves only the policy.

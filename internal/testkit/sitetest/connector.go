@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
-// Visit posts form to address, or sends a GET if form is nil. It follows no redirect, and returns the body and the Location
+// GetOrPostForm posts form to address, or sends a GET if form is nil. It follows no redirect, and returns the body and the Location
 // header.
-func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body, location string) {
+func (s *Site) GetOrPostForm(jar http.CookieJar, address string, form url.Values) (body, location string) {
 	s.T.Helper()
 	c := &http.Client{Jar: jar, Timeout: Timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
@@ -102,7 +102,7 @@ func (s *Site) StartConnector() Connector {
 
 	// Sign in as a browser would: start the login, choose a wallet, and approve in that wallet.
 	jar, _ := cookiejar.New(nil)
-	page, _ := s.Visit(jar, issuer+"/authorize?"+url.Values{
+	page, _ := s.GetOrPostForm(jar, issuer+"/authorize?"+url.Values{
 		"client_id":             {"app"},
 		"redirect_uri":          {callback},
 		"response_type":         {"code"},
@@ -111,8 +111,8 @@ func (s *Site) StartConnector() Connector {
 		"code_challenge":        {oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())},
 	}.Encode(), nil)
 
-	_, link := s.Visit(jar, issuer+"/wallet", url.Values{"login": {s.FormField(page, "login")}, "wallet": {"https://wallet.example/"}})
-	if _, back := s.Visit(jar, s.Run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
+	_, link := s.GetOrPostForm(jar, issuer+"/wallet", url.Values{"login": {s.FormField(page, "login")}, "wallet": {"https://wallet.example/"}})
+	if _, back := s.GetOrPostForm(jar, s.Run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
 		s.T.Fatalf("the login ends at %s, want a code", back)
 	}
 

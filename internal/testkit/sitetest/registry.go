@@ -116,7 +116,7 @@ func (s *Site) AwaitHealthy(urls []string) {
 	for _, url := range urls {
 		s.AwaitResponseContaining(url+"/readyz", "")
 	}
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		o, err := s.ClusterStatus()
 		if len(o.Nodes) != len(urls) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
 			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(urls))

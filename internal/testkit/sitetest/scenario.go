@@ -53,8 +53,8 @@ func (d *Scenario) Sleep(pause time.Duration) {
 	d.Must(nil)
 }
 
-// Parallel calls do(i) for each i from 0 to count-1, each in its own goroutine, and waits for all calls.
-func (d *Scenario) Parallel(count int, do func(i int)) {
+// RunInParallel calls do(i) for each i from 0 to count-1, each in its own goroutine, and waits for all calls.
+func (d *Scenario) RunInParallel(count int, do func(i int)) {
 	var calls sync.WaitGroup
 	for i := range count {
 		calls.Go(func() { do(i) })

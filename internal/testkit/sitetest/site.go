@@ -183,8 +183,8 @@ func (s *Site) ExpectFailure(wantError, commandFormat string, args ...any) {
 	}
 }
 
-// Await polls check() until it returns nil. It fails the test at once if a server exits unexpectedly.
-func (s *Site) Await(check func() error) {
+// RetryUntilOK polls check() until it returns nil. It fails the test at once if a server exits unexpectedly.
+func (s *Site) RetryUntilOK(check func() error) {
 	s.T.Helper()
 	testkit.RetryUntilOKWithin(s.T, Timeout, func() error {
 		err := check()
@@ -205,7 +205,7 @@ func (s *Site) Await(check func() error) {
 // AwaitResponseContaining polls url until it responds with 200 and a body that contains the wanted text. It returns that body.
 func (s *Site) AwaitResponseContaining(url, want string) (body string) {
 	s.T.Helper()
-	s.Await(func() (err error) {
+	s.RetryUntilOK(func() (err error) {
 		var status int
 		if status, body, err = Get(url); err == nil && (status != http.StatusOK || !strings.Contains(body, want)) {
 			err = fmt.Errorf("%s: %d %s: expected 200 and %q", url, status, body, want)

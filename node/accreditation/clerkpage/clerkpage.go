@@ -109,7 +109,7 @@ func (d *Server) handler() http.Handler {
 	mux.Handle("POST /application", handle(d.decide))
 	mux.Handle("GET /queue.csv", handle(d.spreadsheet))
 	mux.Handle("GET /decisions.json", handle(d.decisions))
-	mux.HandleFunc("GET /style.css", explorer.ServeStyle)
+	mux.HandleFunc("GET /style.css", explorer.ServeStyleSheet)
 	mux.HandleFunc("GET /desk.css", func(w http.ResponseWriter, r *http.Request) {
 		http.ServeFileFS(httpservice.WithNoStoreOnError(w), r, files, "pages/desk.css")
 	})

@@ -144,7 +144,7 @@ func (d *Server) list(w http.ResponseWriter, r *http.Request) error {
 
 	q := r.URL.Query()
 	verdict := accreditation.Verdict(q.Get("show"))
-	words := strings.Fields(names.Fold(q.Get("q")))
+	words := strings.Fields(names.FoldForSearch(q.Get("q")))
 	tabs := []tab{{Label: "To review"}, {Verdict: accreditation.DocumentsRequested, Label: "Documents requested"},
 		{Verdict: accreditation.Approved, Label: "Approved"}, {Verdict: accreditation.Declined, Label: "Declined"}}
 	for i := range tabs {

@@ -27,11 +27,11 @@ func formatAge(age time.Duration) string {
 	case age < time.Minute:
 		return "less than a minute"
 	case age < time.Hour:
-		return text.Plural(int(age/time.Minute), "minute", "minutes")
+		return text.CountWithNoun(int(age/time.Minute), "minute", "minutes")
 	case age < day:
-		return text.Plural(int(age/time.Hour), "hour", "hours")
+		return text.CountWithNoun(int(age/time.Hour), "hour", "hours")
 	}
-	return text.Plural(int(age/day), "day", "days")
+	return text.CountWithNoun(int(age/day), "day", "days")
 }
 
 // handle adapts h to an http.Handler that shows h's error as a page.

@@ -11,7 +11,7 @@ import (
 )
 
 // search returns the rows that contain all the words: first the open rows, then the settled organisations that have notes. The
-// words must already be folded with names.Fold.
+// words must already be folded with names.FoldForSearch.
 func (d *Server) search(l *listing, open []*row, words []string) ([]*row, error) {
 	var settled []*row
 	err := d.notes.each(func(id registry.ID, all []note) {
@@ -52,7 +52,7 @@ func (r *row) matches(words []string) bool {
 		text += fmt.Sprintln(n.Note, n.Contact)
 	}
 
-	text = names.Fold(text)
+	text = names.FoldForSearch(text)
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 

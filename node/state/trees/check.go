@@ -58,7 +58,7 @@ func Check(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]
 // checkPiece checks that the stored tile contains the rebuilt hashes p.Hashes, beginning with hash number p.At.
 func checkPiece(r pebble.Reader, p merkle.TileSegment) error {
 	tile := merkle.Tile{Level: p.Level, Index: p.Index, Width: p.At + len(p.Hashes)/len(merkle.Hash{})}
-	hashes, err := Tiles{r}.Tile(tile)
+	hashes, err := TileReader{r}.Tile(tile)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,6 @@
 //	lB ‖ name                          the hash of a bucket of the map
 //	lC ‖ subject 32 ‖ count 8          the chain of a strand after count leaves 32 ‖ its next leaf 82
 //
-// The trees are updated once per seal ([Trees.Seal]), not once per log entry. While the state's cluster version is too low for
+// The trees are updated once per seal ([Trees.AppendAndSeal]), not once per log entry. While the state's cluster version is too low for
 // seals, a background task updates them with [Trees.Append].
 package trees

@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Tiles reads the tiles of the Merkle log. A tile is a block of up to 256 hashes at one level of the tree. Tiles
+// TileReader reads the tiles of the Merkle log. A tile is a block of up to 256 hashes at one level of the tree. Tiles
 // implements merkle.Tiles.
-type Tiles struct{ pebble.Reader }
+type TileReader struct{ pebble.Reader }
 
 func tileKey(level int, index int64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{local, spaceTile, byte(level)}, uint64(index))
@@ -20,7 +20,7 @@ func tileKey(level int, index int64) []byte {
 
 // Tile implements merkle.Tiles. Each time a tile grows, its new hashes are stored in a new row. Tile concatenates those rows, and
 // returns all hashes that the tile has so far.
-func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
+func (r TileReader) Tile(t merkle.Tile) ([]byte, error) {
 	from := tileKey(t.Level, t.Index)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: tileKey(t.Level, t.Index+1)})
 	if err != nil {

@@ -64,7 +64,7 @@ func Load(r pebble.Reader) (Trees, error) {
 	mapRoot := merkle.Hash(head[8+32:])
 
 	var t Trees
-	t.Log, err = merkle.OpenLog(size, Tiles{r})
+	t.Log, err = merkle.OpenLog(size, TileReader{r})
 	if err != nil {
 		return Trees{}, err
 	}
@@ -96,9 +96,9 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 	return next, next.save(b)
 }
 
-// Seal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given timeline
+// AppendAndSeal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given timeline
 // number, which changes with each restore, and the given time, in Unix milliseconds.
-func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timelineNumber uint64, unixMillis int64) (Trees, merkle.Leaf, error) {
+func (t Trees) AppendAndSeal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timelineNumber uint64, unixMillis int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package freshness decides whether a resolver may serve a cached response. The whole rule is in Decide, which does no I/O: the
+// Package freshness decides whether a resolver may serve a cached response. The whole rule is in JudgeCachedResponse, which does no I/O: the
 // resolver gathers the facts in answercache_freshness.go. Package rollback lists the checks that a response must pass before it
 // is cached.
 package freshness
@@ -8,7 +8,7 @@ import "time"
 // Verdict says what to do with a cached response.
 type Verdict int
 
-// The results of Decide.
+// The results of JudgeCachedResponse.
 const (
 	Fetch Verdict = iota // do not serve the cached response
 	Fresh                // serve it
@@ -72,12 +72,12 @@ type AgeLimits struct {
 	MaxStale   time.Duration // replaces TTL and MaxAge during an outage
 }
 
-// Decide returns what to do with a cached response. Unless the facts change, a Fresh or Stale verdict is valid in the interval
+// JudgeCachedResponse returns what to do with a cached response. Unless the facts change, a Fresh or Stale verdict is valid in the interval
 // [f.Fetched, validUntil).
 //
 // During an outage, a response may still be served as stale after routine events: a new root zone that keeps its keys, one
 // restore, or a change to a provider. In the last case, the caller must withhold that provider's endpoints.
-func Decide(f CachedResponseFacts, l AgeLimits) (_ Verdict, validUntil time.Time) {
+func JudgeCachedResponse(f CachedResponseFacts, l AgeLimits) (_ Verdict, validUntil time.Time) {
 	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == ConflictingZone
 	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != SameOrOlderZone
 	lacksData := f.Incomplete || f.ProviderChanged && !f.CanRecomputeEndpoints

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestDecide(t *testing.T) {
+func TestCachedResponseIsServedOnlyWithinAgeLimits(t *testing.T) {
 	fetched := time.UnixMilli(1_800_000_000_000)
 	limits := AgeLimits{TTL: time.Minute, AbsenceTTL: 2 * time.Second, MaxAge: 5 * time.Minute, MaxStale: time.Hour}
 	aged := func(d time.Duration) func(*CachedResponseFacts) {
@@ -49,14 +49,14 @@ func TestDecide(t *testing.T) {
 		c.change(&f)
 		for outage, want := range map[bool]Verdict{false: c.normal, true: c.outage} {
 			f.Outage = outage
-			got, until := Decide(f, limits)
+			got, until := JudgeCachedResponse(f, limits)
 			if got != want {
 				t.Errorf("%s, outage %t: got the verdict %d, want %d", name, outage, got, want)
 			}
 
 			later := f
 			later.Now = until
-			if then, _ := Decide(later, limits); got != Fetch && (then != Fetch || !f.Now.Before(until)) {
+			if then, _ := JudgeCachedResponse(later, limits); got != Fetch && (then != Fetch || !f.Now.Before(until)) {
 				t.Errorf("%s, outage %t: the verdict does not end at %s", name, outage, until)
 			}
 		}

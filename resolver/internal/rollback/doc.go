@@ -20,9 +20,9 @@
 //     [HaveWitnessesCaughtUp].
 //  7. No restore has replaced the log: [CurrentLog.Next].
 //  8. No subject has fewer entries than before: [HighWaterMark.Merge]. Any change that a restore lost was signed again:
-//     [Decide], [OutstandingRepairs].
+//     [JudgeAfterRestore], [OutstandingRepairs].
 //  9. No status is signed by an accreditation key that a lost policy has removed: [RemovedKeys.IsLastStatusSignedByRemovedKey].
-//  10. The seal is recent: [IsRecent].
+//  10. The seal is recent: [IsSealRecent].
 //  11. A moved passport's history continues its histories in the countries that it has left: [MoveHistory.ContinuityWith].
 //
 // Package freshness decides how long an accepted response may be served from the cache.

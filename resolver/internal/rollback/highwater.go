@@ -43,7 +43,7 @@ func ParseHighWaterMark(raw []byte) (c HighWaterMark, ok bool) {
 var ErrFewerEntries = errors.New("the proof has fewer entries than an earlier one")
 
 // Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge accepts a
-// lower count from a later timeline, so first call Decide to find out whether a restore has lost a change.
+// lower count from a later timeline, so first call JudgeAfterRestore to find out whether a restore has lost a change.
 func (c HighWaterMark) Merge(proved HighWaterMark) (HighWaterMark, error) {
 	switch {
 	case proved.Count < c.Count && proved.TimelineNumber <= c.TimelineNumber:

@@ -38,8 +38,10 @@ func IsLogOf(origin string, country registry.Country) bool {
 	return of == country
 }
 
-// IsRecent reports whether a seal is at most maxAge old.
-func IsRecent(sealTime, now time.Time, maxAge time.Duration) bool { return now.Sub(sealTime) <= maxAge }
+// IsSealRecent reports whether a seal is at most maxAge old.
+func IsSealRecent(sealTime, now time.Time, maxAge time.Duration) bool {
+	return now.Sub(sealTime) <= maxAge
+}
 
 // EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. checkpoints[i] is the
 // checkpoint that witness i returned, or zero if it has none. errs[i] is the error if its request failed.

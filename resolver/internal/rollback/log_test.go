@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func TestEnoughWitnessesResponded(t *testing.T) {
+func TestAtLeastOneWitnessMustRespond(t *testing.T) {
 	for name, c := range map[string]struct {
 		sizes                [2]int64
 		errs                 [2]error
@@ -27,7 +27,7 @@ func TestEnoughWitnessesResponded(t *testing.T) {
 	}
 }
 
-func TestCurrentLogTransitions(t *testing.T) {
+func TestOlderLogCannotReplaceTrustedNewerLog(t *testing.T) {
 	current := CurrentLog{"second", 2, "first"}
 	for name, c := range map[string]struct {
 		proved       proof.Checkpoint

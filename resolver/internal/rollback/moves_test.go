@@ -9,7 +9,7 @@ import (
 
 // Country xb serves a passport that left xa with 3 entries, before xa was restored. Since then, xa has closed the passport with 6
 // entries.
-func TestHistoryMismatchAfterSourceRegistryRestore(t *testing.T) {
+func TestHistoriesMayDifferOnlyIfLostMoveWasRepeated(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := MoveHistory{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 	shown.ClosedAt = map[registry.Country]registry.Millis{"xa": 2}
@@ -100,7 +100,7 @@ func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 
 // The passport had 3 entries in xa before it moved to xb, and xb says that it has returned to xa. But xa says that the passport
 // has moved away.
-func TestHistoryPredatesMoveFrom(t *testing.T) {
+func TestHistoryFromBeforeMoveIsRecognised(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	source := MoveHistory{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 

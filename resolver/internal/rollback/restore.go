@@ -18,7 +18,7 @@ const (
 	Record
 )
 
-// SubjectFacts are the inputs of Decide for one subject.
+// SubjectFacts are the inputs of JudgeAfterRestore for one subject.
 type SubjectFacts struct {
 	Kind          Kind
 	Known, Proved HighWaterMark
@@ -36,7 +36,7 @@ func (f SubjectFacts) WasRegistryRestored() bool {
 // Verdict says what the resolver must do with a subject's newly proved state.
 type Verdict int
 
-// The results of Decide.
+// The results of JudgeAfterRestore.
 const (
 	Accept       Verdict = iota // merge it into the high-water mark
 	Ignore                      // keep the known high-water mark
@@ -45,9 +45,9 @@ const (
 	NeedsRepair                 // the history differs: call OutstandingRepairs to decide
 )
 
-// Decide compares a subject's newly proved state with its known high-water mark, and reports whether a restore between them has
+// JudgeAfterRestore compares a subject's newly proved state with its known high-water mark, and reports whether a restore between them has
 // lost a change.
-func Decide(f SubjectFacts) Verdict {
+func JudgeAfterRestore(f SubjectFacts) Verdict {
 	// A resolver that trusts a new log also accepts that log's policy and root zone version.
 	if !f.WasRegistryRestored() || f.Kind == Countrywide {
 		return Accept

@@ -12,7 +12,7 @@ func count(entries, timeline, iat uint64) HighWaterMark {
 	return HighWaterMark{merkle.Opening{Count: entries}, timeline, iat}
 }
 
-func TestMergingHighWaterMarks(t *testing.T) {
+func TestHighWaterMarkCannotDecreaseWithinTimeline(t *testing.T) {
 	known := count(3, 1, 100)
 	for name, test := range map[string]struct {
 		proved, want HighWaterMark
@@ -32,7 +32,7 @@ func TestMergingHighWaterMarks(t *testing.T) {
 	}
 }
 
-func TestDecide(t *testing.T) {
+func TestLostChangeIsDetectedAfterRestore(t *testing.T) {
 	known := count(3, 1, 100)
 	shorter := count(2, 2, 100)
 	longer := count(4, 2, 100)
@@ -51,7 +51,7 @@ func TestDecide(t *testing.T) {
 		"a longer, different record": {SubjectFacts{Kind: Record, Known: known, Proved: longer}, NeedsRepair},
 		"a provider without history": {SubjectFacts{Kind: Record, Known: known, Proved: longer, LacksHistory: true}, NeedsHistory},
 	} {
-		if got := Decide(test.facts); got != test.want {
+		if got := JudgeAfterRestore(test.facts); got != test.want {
 			t.Errorf("%s: got the verdict %d, want %d", name, got, test.want)
 		}
 	}
@@ -61,7 +61,7 @@ func mark(entries, timeline uint64) repair.Mark {
 	return repair.Mark{Opening: merkle.Opening{Count: entries}, TimelineNumber: timeline}
 }
 
-func TestRequiredMarks(t *testing.T) {
+func TestRepairMustCoverStoredMarkAndNewerEntries(t *testing.T) {
 	stored := mark(3, 1)
 	for name, test := range map[string]struct {
 		stored *repair.Mark
@@ -79,7 +79,7 @@ func TestRequiredMarks(t *testing.T) {
 	}
 }
 
-func TestRepairMarkApplicability(t *testing.T) {
+func TestRepairMarkAppliesToLaterOrForeignLog(t *testing.T) {
 	abroad, _ := mark(3, 1).ForDestinationCountry()
 	for name, test := range map[string]struct {
 		mark     repair.Mark

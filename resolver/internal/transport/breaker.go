@@ -126,7 +126,7 @@ func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
 }
 
 // Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its
-// result. When the fetch ends, the caller must call the returned function, after any call to Report. The error is a
+// result. When the fetch ends, the caller must call the returned function, after any call to ReportFetchResult. The error is a
 // *BreakerRejectionError or ctx.Err().
 func (b *Breaker) Admit(ctx context.Context, configID any, recordID string) (done func(), _ error) {
 	b.enterScope(configID)
@@ -189,7 +189,7 @@ func (b *Breaker) leave(p *probe) {
 		return
 	}
 
-	// A probe can end without a Report. The next probe then starts without a pause, so no fetch is rejected. Steady traffic is
+	// A probe can end without a ReportFetchResult. The next probe then starts without a pause, so no fetch is rejected. Steady traffic is
 	// normally detected from rejections, so update b.rejected here instead.
 	if p != nil && p.began.Sub(b.rejected) <= steadyGap {
 		b.rejected = b.now()
@@ -197,8 +197,8 @@ func (b *Breaker) leave(p *probe) {
 	b.endProbe()
 }
 
-// Report updates the breaker with the result of a fetch. It returns how long fetches of this record will be rejected.
-func (b *Breaker) Report(configID any, recordID string, failure Failure) (retryAfter time.Duration) {
+// ReportFetchResult updates the breaker with the result of a fetch. It returns how long fetches of this record will be rejected.
+func (b *Breaker) ReportFetchResult(configID any, recordID string, failure Failure) (retryAfter time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.scope != configID {

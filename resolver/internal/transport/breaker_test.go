@@ -14,10 +14,10 @@ func unreached() Failure { return Failure{Record: io.EOF, Country: io.EOF, Began
 
 // halfOpen returns a breaker whose backoff has just ended, so that the next fetch is the probe.
 func halfOpen(t *testing.T) *Breaker {
-	b := NewCountry(time.Now).Breaker
+	b := NewCountryState(time.Now).Breaker
 	for i := range BreakerThreshold {
 		b.Admit(t.Context(), "keys", strconv.Itoa(i))
-		b.Report("keys", strconv.Itoa(i), unreached())
+		b.ReportFetchResult("keys", strconv.Itoa(i), unreached())
 	}
 	time.Sleep(MinBackoff)
 	return b
@@ -28,8 +28,8 @@ func TestHalfOpenBreakerBlocksCallersUntilProbeEnds(t *testing.T) {
 		ends               func(*Breaker)
 		admitted, rejected int64
 	}{
-		"it succeeds":        {func(b *Breaker) { b.Report("keys", "0", Failure{}) }, 5, 0},
-		"it fails":           {func(b *Breaker) { b.Report("keys", "0", unreached()) }, 0, 5},
+		"it succeeds":        {func(b *Breaker) { b.ReportFetchResult("keys", "0", Failure{}) }, 5, 0},
+		"it fails":           {func(b *Breaker) { b.ReportFetchResult("keys", "0", unreached()) }, 0, 5},
 		"it is cancelled":    {func(*Breaker) {}, 1, 0},
 		"the keys are newer": {func(b *Breaker) { b.enterScope("new keys") }, 5, 0},
 	} {
@@ -67,13 +67,13 @@ func TestHalfOpenBreakerBlocksCallersUntilProbeEnds(t *testing.T) {
 
 func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := NewCountry(time.Now).Breaker
+		b := NewCountryState(time.Now).Breaker
 		var pause time.Duration
 		for range 50 {
 			if _, err := b.Admit(t.Context(), "keys", "bad"); err != nil || !b.IsClosed() {
 				t.Fatalf("got %v, closed: %t; want a closed breaker", err, b.IsClosed())
 			}
-			pause = b.Report("keys", "bad", unreached())
+			pause = b.ReportFetchResult("keys", "bad", unreached())
 			time.Sleep(pause)
 		}
 		if pause != MaxBackoff {
@@ -82,7 +82,7 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 
 		for range BreakerThreshold {
 			time.Sleep(time.Hour)
-			b.Report("keys", "bad", unreached())
+			b.ReportFetchResult("keys", "bad", unreached())
 		}
 		if !b.IsClosed() {
 			t.Error("rare lookups of the record have opened the breaker")
@@ -90,7 +90,7 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 	})
 }
 
-func TestWaitTimeWhenBreakerProbeHangs(t *testing.T) {
+func TestWaitForHungProbeIsShorterUnderSteadyTraffic(t *testing.T) {
 	const deadline = 5 * time.Second
 	for name, c := range map[string]struct {
 		quiet     time.Duration // between the last rejection and the probe
@@ -103,10 +103,10 @@ func TestWaitTimeWhenBreakerProbeHangs(t *testing.T) {
 		"the breaker closes": {MinBackoff, func(c *Country) { c.Breaker.ReportSuccess("keys") }, deadline},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			country := NewCountry(time.Now)
+			country := NewCountryState(time.Now)
 			for i := range BreakerThreshold {
 				country.Breaker.Admit(t.Context(), "keys", strconv.Itoa(i))
-				country.Breaker.Report("keys", strconv.Itoa(i), unreached())
+				country.Breaker.ReportFetchResult("keys", strconv.Itoa(i), unreached())
 			}
 			country.Breaker.Admit(t.Context(), "keys", "rejected")
 			time.Sleep(c.quiet)
@@ -128,12 +128,12 @@ func TestWaitTimeWhenBreakerProbeHangs(t *testing.T) {
 	}
 }
 
-func TestBreakerAfterProbeEndsWithoutResult(t *testing.T) {
+func TestBreakerStillExpectsFailureAfterInconclusiveProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		breaker := NewCountry(time.Now).Breaker
+		breaker := NewCountryState(time.Now).Breaker
 		for i := range BreakerThreshold {
 			breaker.Admit(t.Context(), "keys", strconv.Itoa(i))
-			breaker.Report("keys", strconv.Itoa(i), unreached())
+			breaker.ReportFetchResult("keys", strconv.Itoa(i), unreached())
 		}
 		breaker.Admit(t.Context(), "keys", "rejected")
 		time.Sleep(MinBackoff)

@@ -27,8 +27,8 @@ type Country struct {
 	preferred string           // URL of the node to try first
 }
 
-// NewCountry returns the initial transport state for a registry. now is the circuit breaker's clock.
-func NewCountry(now func() time.Time) *Country {
+// NewCountryState returns the initial transport state for a registry. now is the circuit breaker's clock.
+func NewCountryState(now func() time.Time) *Country {
 	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
 }
 

@@ -30,13 +30,13 @@ func NewBulkRequestSizer(maxRecords int) BulkRequestSizer {
 	return BulkRequestSizer{Size: maxRecords, largest: maxRecords}
 }
 
-// Observe adjusts the size of later groups after a bulk request has ended. deliveredRecords is the number of records that the
+// AdjustSize adjusts the size of later groups after a bulk request has ended. deliveredRecords is the number of records that the
 // request delivered, and deliveredBefore is the value of p.Delivered when the request began.
 //
 // The concurrent groups on a slow link should together hold as many records as the link delivers in TargetGroupDuration. The
 // link's rate is measured over all groups that arrived during the request. A fast request never reduces the size, because a small
 // request's duration is mostly round-trip time.
-func (p *BulkRequestSizer) Observe(deliveredRecords, deliveredBefore int, took time.Duration) {
+func (p *BulkRequestSizer) AdjustSize(deliveredRecords, deliveredBefore int, took time.Duration) {
 	p.Delivered += deliveredRecords
 	meanwhile := p.Delivered - deliveredBefore
 	window := int(time.Duration(meanwhile) * TargetGroupDuration / max(took, time.Millisecond))

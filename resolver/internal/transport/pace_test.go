@@ -23,7 +23,7 @@ func TestBulkRequestSizeAdaptsToLinkSpeed(t *testing.T) {
 		{"a timeout", 0, 130, 10 * time.Second, 4, true},
 		{"a quick group", 64, 130, roundTrip, 64, true},
 	} {
-		p.Observe(step.bundles, step.before, step.took)
+		p.AdjustSize(step.bundles, step.before, step.took)
 		if p.Size != step.size || p.Slow != step.slow {
 			t.Errorf("after %s: got %+v, want the size %d, and slow: %t", step.what, p, step.size, step.slow)
 		}

@@ -33,7 +33,7 @@ func sendWithinQuota(ctx context.Context, node *Node, s http.RoundTripper, timeo
 	return response.StatusCode
 }
 
-func TestRateLimitedRequestIsRetriedAfterRetryAfter(t *testing.T) {
+func TestRateLimitedRequestIsRetriedAfterDelay(t *testing.T) {
 	for name, c := range map[string]struct {
 		replies []reply
 		timeout time.Duration
@@ -46,7 +46,7 @@ func TestRateLimitedRequestIsRetriedAfterRetryAfter(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			status := sendWithinQuota(t.Context(), NewCountry(time.Now).Node("a"), &script{replies: c.replies}, c.timeout)
+			status := sendWithinQuota(t.Context(), NewCountryState(time.Now).Node("a"), &script{replies: c.replies}, c.timeout)
 			if took := time.Since(began); status != c.status || took != c.took {
 				t.Errorf("%s: got status %d after %s, want %d after %s", name, status, took, c.status, c.took)
 			}
@@ -60,7 +60,7 @@ func TestRateLimitedRequestIsNotRetriedAfterCallerGivesUp(t *testing.T) {
 		defer runner.Close()
 		s := &script{replies: []reply{refused}}
 		fetch := flight.New(func(ctx context.Context) (int, error) {
-			return sendWithinQuota(ctx, NewCountry(time.Now).Node("a"), s, time.Minute), nil
+			return sendWithinQuota(ctx, NewCountryState(time.Now).Node("a"), s, time.Minute), nil
 		}).Start(runner)
 
 		ctx, cancel := context.WithTimeout(t.Context(), retryAfter*3/2)
@@ -94,7 +94,7 @@ func TestRetriesAreBoundedWhileRateLimited(t *testing.T) {
 			limited  = 10 * time.Second
 			most     = requests + retryBurst + int(limited/freeRetryEvery)
 		)
-		node := NewCountry(time.Now).Node("a")
+		node := NewCountryState(time.Now).Node("a")
 		s := &endingLimit{until: time.Now().Add(limited)}
 		s.before.replies = []reply{refused}
 		s.beyond.replies = []reply{accepted}

@@ -43,7 +43,7 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, firstIndex int, a
 		return outcomes[i] != Failed
 	}
 
-	winnerIndex = stall.HedgeIfAllowed(ctx, len(urls), firstIndex, try, mayHedge)
+	winnerIndex = stall.TryNodesHedgingIfAllowed(ctx, len(urls), firstIndex, try, mayHedge)
 	wonByChance := winnerIndex >= 0 && c.Node(urls[firstIndex]).isSlow(Ordinary) // among slow nodes, a hedge often wins
 	hedges.settle(winnerIndex == firstIndex || wonByChance)
 	if winnerIndex >= 0 && outcomes[winnerIndex] == Succeeded {
@@ -68,8 +68,8 @@ func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 	return silent >= stall.HedgeDelay && slices.ContainsFunc(urls, overtakes)
 }
 
-// PreferredNode returns the index of the node to try first.
-func (c *Country) PreferredNode(urls []string) int {
+// PreferredNodeIndex returns the index of the node to try first.
+func (c *Country) PreferredNodeIndex(urls []string) int {
 	c.mu.Lock()
 	preferred := max(0, slices.Index(urls, c.preferred))
 	c.mu.Unlock()

@@ -18,7 +18,7 @@ type connectionKey struct{}
 
 // With HTTP/2, a hedge would by default share the original request's dead connection.
 func TestHedgeUsesAnotherConnection(t *testing.T) {
-	testkit.InVirtualTime(t, func(t *testing.T) {
+	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var once sync.Once
 		var dead any
 		server := &httptest.Server{Listener: memnet.Listen(), EnableHTTP2: true, Config: new(http.Server)}
@@ -48,7 +48,7 @@ func TestHedgeUsesAnotherConnection(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*shortestStall)
 		defer cancel()
 		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "https://example.com", nil)
-		response, err := HedgingTransport{Node: NewCountry(time.Now).Node("a"), Next: next, MaxBytes: 100}.RoundTrip(r)
+		response, err := HedgingTransport{Node: NewCountryState(time.Now).Node("a"), Next: next, MaxBytes: 100}.RoundTrip(r)
 		if err != nil {
 			t.Fatalf("got %v, want the hedge's response", err)
 		}

@@ -64,7 +64,7 @@ func send(node *Node, s *script) string {
 	return string(body)
 }
 
-func TestHedgedResponseSelection(t *testing.T) {
+func TestHedgedRequestReturnsFirstUsableResponse(t *testing.T) {
 	quick := reply{roundTrip, http.StatusOK}
 	slow := reply{2 * time.Second, http.StatusOK}
 	for name, c := range map[string]struct {
@@ -84,7 +84,7 @@ func TestHedgedResponseSelection(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &script{replies: c.replies}
-			if got := send(NewCountry(time.Now).Node("a"), s); got != c.winner || s.sent.Load() != c.sent {
+			if got := send(NewCountryState(time.Now).Node("a"), s); got != c.winner || s.sent.Load() != c.sent {
 				t.Errorf("%s: got %q after %d requests, want %q after %d", name, got, s.sent.Load(), c.winner, c.sent)
 			}
 		})
@@ -93,7 +93,7 @@ func TestHedgedResponseSelection(t *testing.T) {
 
 func TestOnlyNeedlessHedgesConsumeBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := NewCountry(time.Now).Node("a")
+		node := NewCountryState(time.Now).Node("a")
 		lostOnce := func() string { return send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}) }
 		for i := range 3 * hedgeBurst {
 			if got := lostOnce(); got != "2?" {
@@ -118,7 +118,7 @@ func TestOnlyNeedlessHedgesConsumeBudget(t *testing.T) {
 
 // usually builds a Node whose history has many responses at this latency.
 func usually(latency time.Duration) *Node {
-	node := NewCountry(time.Now).Node("a")
+	node := NewCountryState(time.Now).Node("a")
 	for range 50 {
 		send(node, &script{replies: []reply{{latency, http.StatusOK}}})
 	}
@@ -155,7 +155,7 @@ func TestHedgeDelayAdaptsToNodeLatency(t *testing.T) {
 	}
 }
 
-func TestHedgingAfterBudgetIsExhausted(t *testing.T) {
+func TestOnlyFastNodeIsHedgedWithoutBudget(t *testing.T) {
 	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
 		synctest.Test(t, func(t *testing.T) {
 			node := usually(latency)
@@ -188,7 +188,7 @@ func TestSuccessfulHedgeConsumesBudgetIfNodeIsSlow(t *testing.T) {
 // On a slow link, a request waits behind the responses to earlier ones.
 func TestRequestQueuedBehindEarlierResponsesIsNotHedged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := NewCountry(time.Now).Node("a")
+		node := NewCountryState(time.Now).Node("a")
 		var earlier sync.WaitGroup
 		defer earlier.Wait()
 		earlier.Go(func() {
@@ -207,7 +207,7 @@ func TestRequestQueuedBehindEarlierResponsesIsNotHedged(t *testing.T) {
 }
 
 func TestLaterFetchesStartAtNodeThatSucceeded(t *testing.T) {
-	c := NewCountry(time.Now)
+	c := NewCountryState(time.Now)
 	urls := []string{"a", "b", "c"}
 	c.TryNodes(t.Context(), urls, 0, func(_ context.Context, node int) AttemptOutcome {
 		if node == 2 {
@@ -215,19 +215,19 @@ func TestLaterFetchesStartAtNodeThatSucceeded(t *testing.T) {
 		}
 		return Failed
 	})
-	if got := c.PreferredNode(urls); got != 2 {
+	if got := c.PreferredNodeIndex(urls); got != 2 {
 		t.Errorf("after a failover to node 2: got the preferred node %d", got)
 	}
 
 	c.TryNodes(t.Context(), urls, 1, func(context.Context, int) AttemptOutcome { return Succeeded })
-	if got := c.PreferredNode(urls); got != 1 {
+	if got := c.PreferredNodeIndex(urls); got != 1 {
 		t.Errorf("after a success at node 1: got the preferred node %d", got)
 	}
 }
 
 func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := NewCountry(time.Now)
+		c := NewCountryState(time.Now)
 		for range hedgeBurst {
 			(&claim{budget: &c.attempts}).take(false)
 		}
@@ -248,7 +248,7 @@ func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 
 // A lost long-poll request is hedged before a server's deadline would pass. If the request is not lost and the node is only
 // waiting, it is hedged at most once in that time, and only while the budget lasts.
-func TestLongPollHedging(t *testing.T) {
+func TestLostLongPollIsResentBeforeDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := usually(roundTrip)
 		succeeds := func(s *script) bool {

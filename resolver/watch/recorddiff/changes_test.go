@@ -33,7 +33,7 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 
 // Compare reports the differences between successive lookup results for a passport. An unreachable provider is not a change, and
 // a new operation is reported only if it has changed nothing visible.
-func TestCompareDetectsChanges(t *testing.T) {
+func TestDifferencesBetweenLookupResultsAreReported(t *testing.T) {
 	refused := func(kind registry.Kind) Facts { return FactsOfError(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
 	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }

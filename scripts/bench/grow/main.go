@@ -95,7 +95,7 @@ func run(data string, provider registry.ID, n, sample int, save string) (err err
 func sortByRow(people *population.Population, numbers []int) {
 	hashes := make([]uint64, len(numbers))
 	for number := range hashes {
-		hash := people.Passport(number).Hash()
+		hash := people.Passport(number).IDHash()
 		hashes[number] = binary.BigEndian.Uint64(hash[:])
 	}
 	slices.SortFunc(numbers, func(a, b int) int { return cmp.Compare(hashes[a], hashes[b]) })
@@ -155,7 +155,7 @@ func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, term := w.state.Applied()
+	index, term := w.state.AppliedIndexAndTerm()
 	results, err := w.state.ApplyBatch([]state.Entry{{Index: index + 1, Term: term, Data: data}})
 	if err != nil {
 		return nil, err
@@ -175,5 +175,5 @@ func fitLog(data string, s *state.Store) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(entries.AlignWithSnapshot(s.Applied()), entries.Close())
+	return errors.Join(entries.AlignWithSnapshot(s.AppliedIndexAndTerm()), entries.Close())
 }

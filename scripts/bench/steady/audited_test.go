@@ -43,7 +43,7 @@ func BenchmarkAuditorCrash(b *testing.B) {
 	c.auditor.Start()
 	c.awaitProofAfter(began)
 	b.ReportMetric(time.Since(began).Seconds(), "first-audit-s")
-	b.ReportMetric(float64(rogue.Must(c.auditor.PeakMemory())>>20), "auditor-peak-MiB")
+	b.ReportMetric(float64(rogue.Must(c.auditor.PeakMemoryBytes())>>20), "auditor-peak-MiB")
 
 	// The load must outlast the 30 s after which a leader would publish a checkpoint without its witness quorum.
 	beforeCrash, duration := 20*time.Second, 90*time.Second
@@ -95,7 +95,7 @@ func startAuditedCountry(b *testing.B) *auditedCountry {
 	people := newPeople(1000)
 	rogue.Must(0, c.node.SubmitAll(people.Size, people.Create))
 	for i := range people.Size {
-		c.ids = append(c.ids, registry.NewID(people.Country, registry.OpIDOf(people.Passport(i).Hash())))
+		c.ids = append(c.ids, registry.NewID(people.Country, registry.OpIDOf(people.Passport(i).IDHash())))
 	}
 
 	address := c.FreeAddress()

@@ -76,7 +76,7 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 
 	change := func(i int) []byte {
 		passport := people.Passport(i)
-		ids[i] = string(registry.NewID(people.Country, registry.OpIDOf(passport.Hash())))
+		ids[i] = string(registry.NewID(people.Country, registry.OpIDOf(passport.IDHash())))
 		return passport.NewReplaceGrantKeyOperation()
 	}
 

@@ -81,7 +81,7 @@ func (r *run) report(title string, figure float64) {
 	r.figures = append(r.figures, strconv.FormatFloat(figure, 'f', 0, 64))
 }
 
-func (r *run) reportWrites(kind string, c measure.Cost) {
+func (r *run) reportWrites(kind string, c measure.WriteCost) {
 	r.report(kind+"s a second", float64(c.Writes)/c.Elapsed.Seconds())
 	r.report(kind+", µs", c.PerWrite(c.CPUTime.Microseconds()))
 	r.report("Ed25519 verification beside the "+kind+"s, µs", c.Reference.Micros())
@@ -112,15 +112,15 @@ func (r *run) creates() error {
 
 // createSeries runs several rounds of creates, and returns their total cost. A median would hide the large compactions, which
 // occur only in some rounds.
-func (r *run) createSeries() (total measure.Cost, err error) {
+func (r *run) createSeries() (total measure.WriteCost, err error) {
 	for range r.rounds {
 		people, err := population.New(r.grown.Country, r.grown.Provider, r.roundSize())
 		if err != nil {
-			return measure.Cost{}, err
+			return measure.WriteCost{}, err
 		}
 		c, err := r.node.MeasureBatchWrites(people.Size, people.Create)
 		if err != nil {
-			return measure.Cost{}, err
+			return measure.WriteCost{}, err
 		}
 
 		r.created += people.Size

@@ -39,7 +39,7 @@ var benchmarks = []struct {
 }
 
 // The benchmarks run sequentially, because some have real deadlines. The bench.sh runs share their registries.
-func TestBenchmarksRun(t *testing.T) {
+func TestEachBenchmarkRunsToCompletion(t *testing.T) {
 	testkit.SkipIfShort(t)
 	testkit.FailUnlessRoot(t)
 	env := []string{"DCANN=" + sitetest.BinaryPath(t), "KEPT=" + testkit.SocketDir(t)}

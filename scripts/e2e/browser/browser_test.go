@@ -21,8 +21,8 @@ var only = flag.String("journeys", "", "play only the journeys whose names begin
 // shortJourneys selects the journeys that run with -short.
 const shortJourneys = "a first yes, a sign-in|she says no, then yes|a passkey alone opens the passport"
 
-// TestJourneys runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.
-func TestJourneys(t *testing.T) {
+// TestUserJourneysPassInBrowser runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.
+func TestUserJourneysPassInBrowser(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
 	testkit.FailIfToolMissing(t, "the npm packages of scripts/e2e/browser", err)
 

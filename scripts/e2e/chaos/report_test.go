@@ -164,7 +164,7 @@ func keepHistory(dir string, n int, s *history.PassportHistory) error {
 	}
 	defer list.Close()
 
-	slices.SortFunc(s.Events, func(a, b history.Event) int { return int(a.Call - b.Call) })
+	slices.SortFunc(s.Events, func(a, b history.RequestEvent) int { return int(a.Call - b.Call) })
 	fmt.Fprintln(list, s.ID)
 	for _, e := range s.Events {
 		fmt.Fprintln(list, e)

@@ -53,7 +53,7 @@ type trial struct {
 	log     *slog.Logger // the run's event log, chaos.log
 	fleet   *fleet.Fleet
 	checker *checker
-	load    *load.Load
+	load    *load.Workload
 	nemesis *nemesis.Nemesis
 
 	began       time.Time
@@ -143,7 +143,7 @@ func (t *trial) runLoadAndFaults(ctx context.Context) error {
 	err := t.injectFaults(stop)
 	t.lasted = time.Since(t.began)
 	if err == nil {
-		err = t.fleet.Heal(context.WithoutCancel(ctx))
+		err = t.fleet.RepairAllFaults(context.WithoutCancel(ctx))
 	}
 	found, _, _ := t.checker.found()
 	waited := !*goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })

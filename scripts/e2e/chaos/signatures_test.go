@@ -51,7 +51,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	}
 	awaitCreate := func() (op *registry.Operation) {
 		op = sign(registry.Content{Act: registry.Create, Country: "xa"}, holder)
-		s.Await(func() error { return submit(urls[0], op) })
+		s.RetryUntilOK(func() error { return submit(urls[0], op) })
 		return op
 	}
 
@@ -63,7 +63,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	}{{"damage", registry.Update}, {"forge", registry.Update}, {"forge", registry.Deactivate}} {
 		leader := len(honest)
 		name := fmt.Sprintf("n%d", leader)
-		s.Await(func() error { return s.TryMakeLeader(name) })
+		s.RetryUntilOK(func() error { return s.TryMakeLeader(name) })
 
 		op := sign(registry.Content{Act: fault.act, ID: passport.ID, Prev: passport.Name, Seq: 1}, testkit.Key())
 		s.WriteFile("spoil", fault.mode+" "+string(op.Bytes()))
@@ -90,7 +90,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 		for _, url := range honest {
 			s.AwaitResponseContaining(url+"/v1/records/"+string(passport.ID)+"?consistency=linearizable", `"seq":0`)
 			s.AwaitResponseContaining(url+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
-			s.Await(func() error {
+			s.RetryUntilOK(func() error {
 				_, err := s.TryRun("resolve --registry %s --trust xa/trust.txt %s %s", url, later.ID, passport.ID)
 				return err
 			})

@@ -65,7 +65,7 @@ func previousVersion(t *testing.T) version {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, err := release.Binary(t.Context())
+	program, err := release.BinaryPath(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -66,8 +66,8 @@ var kubernetes = engine{
 		"tail -n 12 /var/log/containers/*.log",
 }
 
-func TestCompose(t *testing.T)    { testPage(t, compose) }
-func TestKubernetes(t *testing.T) { testPage(t, kubernetes) }
+func TestComposeInstructionsWorkAsDocumented(t *testing.T)    { testPage(t, compose) }
+func TestKubernetesInstructionsWorkAsDocumented(t *testing.T) { testPage(t, kubernetes) }
 
 // job is a subtest that continues from the state that the previous job left.
 type job struct {

@@ -72,7 +72,7 @@ func bench(n *network, passports int, round time.Duration) {
 		n.batch(n.resolver, some)
 		n.batch(n.resolver, some) // the second request also caches the rendered response
 	}
-	if peak, err := n.resolver.PeakMemory(); err == nil {
+	if peak, err := n.resolver.PeakMemoryBytes(); err == nil {
 		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak", peak>>20)
 	}
 }
@@ -94,7 +94,7 @@ const singles = 300
 // get a provider's acceptance for their strands.
 func (n *network) fill(count int) []registry.ID {
 	ids := make([]registry.ID, count)
-	n.Parallel(10, func(k int) {
+	n.RunInParallel(10, func(k int) {
 		c := n.countries[k]
 		var first []*person
 		n.Must(c.client.SubmitBatch(n.Ctx, func(yield func([]byte) bool) {
@@ -111,7 +111,7 @@ func (n *network) fill(count int) []registry.ID {
 		}, func(wire.BatchLine) error { return nil })) // a rejected create fails the later lookup
 
 		for some := range slices.Chunk(first, 16) {
-			n.Parallel(len(some), func(i int) { n.accept(some[i], c) })
+			n.RunInParallel(len(some), func(i int) { n.accept(some[i], c) })
 		}
 
 		_, err := c.client.SubjectBundle(n.Ctx, merkle.Key{}, true)

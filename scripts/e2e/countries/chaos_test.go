@@ -98,7 +98,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		parts = append(parts, func() { a.watch(a.resolver, p) }, func() { a.watch(a.follower, p) })
 	}
 	a.all(append(parts, func() { a.serve(customers) })...)
-	n.Parallel(population, func(i int) {
+	n.RunInParallel(population, func(i int) {
 		p := a.people[i]
 		n.checkOneHome(p)
 		n.shows(p.id, p.endpoint(), string(p.signed[len(p.signed)-1].Name), fmt.Sprintf(`"origin":"%s.example/`, p.home.code))
@@ -108,7 +108,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 	a.report()
 }
 
-func (n *network) all(parts ...func()) { n.Parallel(len(parts), func(i int) { parts[i]() }) }
+func (n *network) all(parts ...func()) { n.RunInParallel(len(parts), func(i int) { parts[i]() }) }
 
 // found starts all registries, their cosigners and the resolvers.
 func (a *attack) found() {
@@ -137,7 +137,7 @@ func (a *attack) newResident(home, provider *country) *person {
 
 func (a *attack) settle() {
 	a.people = make([]*person, population)
-	a.Parallel(population, func(i int) { a.people[i] = a.newResident(a.countries[i%3], a.countries[i/3%3]) })
+	a.RunInParallel(population, func(i int) { a.people[i] = a.newResident(a.countries[i%3], a.countries[i/3%3]) })
 }
 
 func (a *attack) report() {

@@ -35,7 +35,7 @@ func (n *network) unverifiedBatches(ids []registry.ID) float64 {
 	}
 
 	began := time.Now()
-	n.Parallel(len(n.countries), func(i int) {
+	n.RunInParallel(len(n.countries), func(i int) {
 		c := n.countries[i]
 		n.batch(c.nodes[0], byCountry[c.code])
 	})

@@ -56,7 +56,7 @@ func (a *attack) events(dice *rand.Rand) {
 			a.T.Log(time.Now().Format(time.TimeOnly), name)
 			all[name]()
 			a.count("events: " + name)
-			a.Parallel(3, func(i int) { a.recovers(a.countries[i]) })
+			a.RunInParallel(3, func(i int) { a.recovers(a.countries[i]) })
 		}
 		delete(all, leaves)
 	}

@@ -24,9 +24,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestFederationLifetime runs the manual's procedures in sequence on one federation, while resolvers are queried for passports.
+// TestLookupsStayCorrectThroughoutFederationLifetime runs the manual's procedures in sequence on one federation, while resolvers are queried for passports.
 // It fails on a wrong result, or on an outage that does not end. With -v, it prints the length of the lookup outage in each step.
-func TestFederationLifetime(t *testing.T) {
+func TestLookupsStayCorrectThroughoutFederationLifetime(t *testing.T) {
 	testkit.SkipIfShort(t)
 	withNetwork(t, false, func(n *network) {
 		f := foundFederation(t, n)
@@ -319,7 +319,7 @@ func (f *lifetime) loseCountry() string {
 
 // restoreFrom follows the manual's "Restoring a registry", until the nodes are ready.
 func (f *lifetime) restoreFrom(backup string) {
-	f.Parallel(len(f.first.nodes), func(i int) { f.Run("restore %s %s", f.config(i), backup) })
+	f.RunInParallel(len(f.first.nodes), func(i int) { f.Run("restore %s %s", f.config(i), backup) })
 	for _, p := range f.first.nodes {
 		p.Start()
 	}
@@ -330,7 +330,7 @@ func (f *lifetime) restoreFrom(backup string) {
 
 func (f *lifetime) resetAndRestore() {
 	backup := f.loseCountry()
-	f.Parallel(len(f.first.nodes), func(i int) { f.Run("cluster reset %s", f.config(i)) })
+	f.RunInParallel(len(f.first.nodes), func(i int) { f.Run("cluster reset %s", f.config(i)) })
 	f.restoreFrom(backup)
 }
 

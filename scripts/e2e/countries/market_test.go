@@ -94,7 +94,7 @@ func (a *attack) rotateGate() {
 
 func (a *attack) newCustomers(people []*person) []*customer {
 	all := make([]*customer, len(people))
-	a.Parallel(len(people), func(i int) { all[i] = a.newCustomer(people[i]) })
+	a.RunInParallel(len(people), func(i int) { all[i] = a.newCustomer(people[i]) })
 	return all
 }
 
@@ -140,7 +140,7 @@ func (a *attack) serve(customers []*customer) {
 	ctx, done := context.WithCancel(a.Ctx)
 	a.all(func() { zone.Run(ctx, zoneRefresh, func(error) {}) }, func() { // a failed refresh shows up as failed reads
 		defer done()
-		a.Parallel(len(customers), func(i int) { a.trade(customers[i], zone) })
+		a.RunInParallel(len(customers), func(i int) { a.trade(customers[i], zone) })
 	})
 }
 

@@ -137,7 +137,7 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	for _, p := range n.processes {
 		p.Start()
 	}
-	n.Parallel(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
+	n.RunInParallel(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
 }
 
 // addResolver adds a resolver with extra flags. name is also its data directory.

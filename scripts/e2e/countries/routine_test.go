@@ -142,7 +142,7 @@ func (a *attack) restore(c *country) {
 	for _, p := range c.nodes {
 		p.Kill()
 	}
-	a.Parallel(len(c.nodes), func(i int) {
+	a.RunInParallel(len(c.nodes), func(i int) {
 		a.Must(os.RemoveAll(a.Path(fmt.Sprintf("%s/n%d/data", c.code, i))))
 		a.Run("restore --config %s/n%d/node.yaml %s", c.code, i, file)
 		c.nodes[i].Start()
@@ -179,7 +179,7 @@ func (a *attack) settleLeavers() {
 	first := a.countries[0]
 	fourth := a.countries[3]
 	a.leavers = make([]*person, 3)
-	a.Parallel(3, func(i int) { a.leavers[i] = a.newResident([]*country{fourth, fourth, first}[i], first) })
+	a.RunInParallel(3, func(i int) { a.leavers[i] = a.newResident([]*country{fourth, fourth, first}[i], first) })
 	guest := a.leavers[2]
 	a.relocate(guest, fourth)
 	a.shows(guest.id, guest.endpoint(), fmt.Sprintf(`/%s"`, fourth.code))
@@ -202,12 +202,12 @@ func (a *attack) leave(c *country) {
 	a.shows(stays.id, stays.endpoint())
 	endLifting()
 	a.nodesFollow() // otherwise the nodes reject the moves
-	a.Parallel(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
+	a.RunInParallel(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
 
 	a.excuses.begin(excuse{cause: suspended, country: c.code})
 	a.decide("--status %s=left", c.code)
 	a.shows(stays.id, refused)
-	a.Parallel(len(movers), func(i int) {
+	a.RunInParallel(len(movers), func(i int) {
 		a.shows(movers[i].id, movers[i].endpoint(), fmt.Sprintf(`/%s"`, a.countries[0].code))
 		a.until("a newcomer's look-up", func() error {
 			_, err := a.TryRun("--wallet newcomer-%d resolve %s"+follow, i, movers[i].id)

@@ -65,14 +65,14 @@ func expiredCertificate(t *testing.T) fault {
 		storagetest.Must(t, err)
 		return text
 	}
-	authority, err := peer.LoadAuthority(read("D/ca.pem"), read("D/ca-key.pem"))
+	authority, err := peer.LoadCertificateAuthority(read("D/ca.pem"), read("D/ca-key.pem"))
 	storagetest.Must(t, err)
 
 	// A node does not load an expired certificate, so keep issuing short-lived certificates until the node has loaded one in
 	// time.
 	f.inject = func() {
 		testkit.RetryUntilOK(t, func() error {
-			cert, key, err := authority.Issue("n1", nil, time.Now(), 3*time.Second)
+			cert, key, err := authority.IssueCertificate("n1", nil, time.Now(), 3*time.Second)
 			storagetest.Must(t, err)
 			s.WriteFile("D/n1/key.pem", string(key))
 			s.WriteFile("D/n1/cert.pem", string(cert))

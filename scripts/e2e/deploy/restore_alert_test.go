@@ -26,7 +26,7 @@ func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 	testkit.ToolPath(t, "prometheus-node-exporter")
 	testkit.ToolPath(t, "prometheus")
 	check(t, build())
-	endpoint := storagetest.MinIO(t)
+	endpoint := storagetest.StartMinIO(t)
 	dir := shortTempDir(t)
 	host := testkit.RandomLoopbackIP()
 	dcann := func(line string) string { return run(t, dir, strings.Fields("dcann "+line)...) }

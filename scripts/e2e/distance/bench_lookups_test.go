@@ -69,7 +69,7 @@ func (b *bench) firstLookups() {
 	first := make([]float64, b.rounds)
 	quiet := make([]float64, b.rounds)
 	var firstFailed, quietFailed atomic.Int64
-	b.Parallel(b.rounds, func(i int) {
+	b.RunInParallel(b.rounds, func(i int) {
 		b.Sleep(time.Duration(i) * stagger)
 		var resolver *distance.Server
 		start[i] = seconds(func() { resolver = b.company.StartResolver("") })
@@ -106,7 +106,7 @@ func (s settings) batchSize() int { return min(s.passports, 1000) }
 func (b *bench) coldBatches() {
 	ids := b.country.CreatePassports(b.batchSize(), b.batchSize())
 	resolvers := make([]*distance.Server, 2*b.rounds)
-	b.Parallel(len(resolvers), func(i int) { resolvers[i] = b.company.StartResolver("") })
+	b.RunInParallel(len(resolvers), func(i int) { resolvers[i] = b.company.StartResolver("") })
 
 	fewest := len(ids)
 	timeBatch := func(resolver *distance.Server) float64 {

@@ -83,7 +83,7 @@ func (c *contender) cachedLookups(resolver *distance.Server) int {
 	end := time.Now().Add(c.duration)
 
 	var count atomic.Int64
-	c.Parallel(connections, func(int) {
+	c.RunInParallel(connections, func(int) {
 		for time.Now().Before(end) {
 			id := c.ids[int(count.Add(1))%len(c.ids)]
 			_, err := resolver.Site.Get(resolver.URL + wire.RecordPath(id))

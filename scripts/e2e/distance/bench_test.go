@@ -69,7 +69,7 @@ type bench struct {
 func (b *bench) otherProgram() string {
 	path, err := filepath.Abs(b.other)
 	if b.other == "" {
-		path, err = released.Latest().Binary(b.Ctx)
+		path, err = released.Latest().BinaryPath(b.Ctx)
 	}
 	b.Must(err)
 	return path

@@ -23,7 +23,7 @@ func (b *bench) cpuSeconds(servers ...*distance.Server) (sum float64) {
 
 // peakMiB returns a server's peak resident memory.
 func (b *bench) peakMiB(server *distance.Server) float64 {
-	peak, err := server.PeakMemory()
+	peak, err := server.PeakMemoryBytes()
 	b.Must(err)
 	return float64(peak) / (1 << 20)
 }

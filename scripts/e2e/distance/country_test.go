@@ -58,7 +58,7 @@ func (w *World) found() {
 	keeper.awaitReady()
 	board.startCosigner("audit")
 
-	w.Parallel(len(w.Countries), func(i int) {
+	w.RunInParallel(len(w.Countries), func(i int) {
 		c := w.Countries[i]
 		c.witness = c.Site.startCosigner("witness")
 		c.startNodes()

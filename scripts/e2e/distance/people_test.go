@@ -92,7 +92,7 @@ func (c *Country) NewPeopleWithStrands(count int, provider *Provider, strands in
 
 	people := make([]*Person, count)
 	for some := range slices.Chunk(people, 16) {
-		w.Parallel(len(some), func(i int) {
+		w.RunInParallel(len(some), func(i int) {
 			some[i] = c.newPerson(provider, strands)
 			for _, strand := range some[i].strands {
 				w.Must(some[i].submitAcceptance(strand, providerProof))

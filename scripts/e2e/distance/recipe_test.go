@@ -33,9 +33,9 @@ type tableRun struct {
 	began    time.Time // a time just before the recipe started
 }
 
-// TestCustomersRecipeKeepsTableUpToDate runs docs/recipes/customers.py against a resolver with default rate limits. It asserts
+// TestRecipeKeepsCustomerTableCurrent runs docs/recipes/customers.py against a resolver with default rate limits. It asserts
 // the order and number of lookups, not their timing. With -v, it prints how long each key removal took to reach the table.
-func TestCustomersRecipeKeepsTableUpToDate(t *testing.T) {
+func TestRecipeKeepsCustomerTableCurrent(t *testing.T) {
 	testkit.SkipIfShort(t)
 	testkit.ToolPath(t, "python3")
 

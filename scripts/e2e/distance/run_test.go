@@ -61,11 +61,11 @@ func newRun(t *testing.T, w *World, load load) *run {
 	providers := []*Provider{w.Countries[0].Vault, w.Countries[0].Vault, w.Countries[2].Vault}
 
 	r := &run{World: w, t: t, load: load, people: make([][]*Person, len(w.Countries))}
-	w.Parallel(len(w.Countries), func(i int) { r.people[i] = w.Countries[i].NewPeople(count, providers[i]) })
+	w.RunInParallel(len(w.Countries), func(i int) { r.people[i] = w.Countries[i].NewPeople(count, providers[i]) })
 	return r
 }
 
-func (r *run) setUp(users ...func()) { r.Parallel(len(users), func(i int) { users[i]() }) }
+func (r *run) setUp(users ...func()) { r.RunInParallel(len(users), func(i int) { users[i]() }) }
 
 func (r *run) addServer(s *Server) {
 	s.awaitReady()
@@ -107,7 +107,7 @@ func (r *run) addForStrangers(name string, perSecond int, do func(*Person) error
 // scene runs all jobs concurrently, and reports their results. The callback decides when each job sends its requests.
 func (r *run) scene(name string, retries time.Duration, pace func(j job, send func())) {
 	results := make([]result, len(r.jobs))
-	r.Parallel(len(r.jobs), func(i int) {
+	r.RunInParallel(len(r.jobs), func(i int) {
 		pace(r.jobs[i], func() { results[i].send(r.World, r.jobs[i].next(), retries) })
 	})
 

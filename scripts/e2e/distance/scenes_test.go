@@ -45,7 +45,7 @@ func (r *run) quietMinute() {
 }
 
 func (r *run) restart() {
-	r.Parallel(len(r.userServers), func(i int) {
+	r.RunInParallel(len(r.userServers), func(i int) {
 		server := r.userServers[i]
 		server.Shutdown()
 		server.Start()

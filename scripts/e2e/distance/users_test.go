@@ -21,7 +21,7 @@ func (r *run) addResolver() {
 func (r *run) coldBatch() {
 	const each = 30
 	ids := make([][]registry.ID, len(r.Countries))
-	r.Parallel(len(ids), func(i int) {
+	r.RunInParallel(len(ids), func(i int) {
 		for _, p := range r.Countries[i].NewPeople(each, r.people[i][0].provider) {
 			ids[i] = append(ids[i], p.ID)
 		}

@@ -148,7 +148,7 @@ func (w *World) Await(what string, try func() error) {
 
 // AtRate is like Parallel, but starts perSecond calls a second, whether or not the earlier ones have ended.
 func (w *World) AtRate(perSecond, count int, do func(i int)) {
-	w.Parallel(count, func(i int) {
+	w.RunInParallel(count, func(i int) {
 		w.Sleep(time.Duration(i) * time.Second / time.Duration(perSecond))
 		do(i)
 	})

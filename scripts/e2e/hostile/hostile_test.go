@@ -168,7 +168,7 @@ func report(out io.Writer, f *fleet.Fleet, done attackReport, alone, beside figu
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	for _, n := range f.VoterNodes() {
-		most, err := n.PeakMemory()
+		most, err := n.PeakMemoryBytes()
 		if err != nil {
 			return err
 		}

@@ -65,7 +65,7 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 
 	// The holder stores a file at the gate.
 	dcann("wallet init --sheet sheet.txt")
-	e2e.Serve(t, dir, env, "gate", "--data", "gate", "--admin", "off", "--min-free", "1MiB", "--provider", vault, "--sign-key", "gate.pem",
+	e2e.StartDcannServer(t, dir, env, "gate", "--data", "gate", "--admin", "off", "--min-free", "1MiB", "--provider", vault, "--sign-key", "gate.pem",
 		"--http", address)
 	save("likes.txt", "sailing")
 	dcann("vault add likes --class Interest --provider", vault)

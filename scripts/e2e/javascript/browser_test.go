@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientInABrowser runs the scenario of TestJavaScriptClientAgainstNode in a real browser, with the browser's
+// TestJavaScriptClientWorksInBrowser runs the scenario of TestJavaScriptClientWorksWithRealRegistry in a real browser, with the browser's
 // WebCrypto and fetch, and with cross-origin requests to the registry.
-func TestJavaScriptClientInABrowser(t *testing.T) {
+func TestJavaScriptClientWorksInBrowser(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	url, data := e2e.StartNode(t)

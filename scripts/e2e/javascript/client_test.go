@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptUnitTests runs the JavaScript test files that need no server. Each file's first lines say what it checks. The Go
+// TestJavaScriptUnitTestsPass runs the JavaScript test files that need no server. Each file's first lines say what it checks. The Go
 // tests use the same vectors.
-func TestJavaScriptUnitTests(t *testing.T) {
+func TestJavaScriptUnitTestsPass(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	const client, wallet = "registry/client/js/test/", "apps/webwallet/test/"
@@ -69,9 +69,9 @@ func TestJavaScriptUnitTests(t *testing.T) {
 	}
 }
 
-// TestJavaScriptClientAgainstNode submits every kind of operation and statement to a real node with the package in
+// TestJavaScriptClientWorksWithRealRegistry submits every kind of operation and statement to a real node with the package in
 // registry/client/js. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
-func TestJavaScriptClientAgainstNode(t *testing.T) {
+func TestJavaScriptClientWorksWithRealRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	url, data := e2e.StartNode(t)

@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientAgainstGate uses the JavaScript client as a holder and as a company at a real gate.
-func TestJavaScriptClientAgainstGate(t *testing.T) {
+// TestJavaScriptClientWorksWithRealGate uses the JavaScript client as a holder and as a company at a real gate.
+func TestJavaScriptClientWorksWithRealGate(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.ToolPath(t, "node")

@@ -23,9 +23,9 @@ func TestImporterReadsIntactAndDamagedExports(t *testing.T) {
 	}
 }
 
-// TestImporterOnRandomlyGeneratedExports checks that no import is silently wrong, and that records get the same IDs as in an
+// TestImporterReadsRandomExportsCorrectly checks that no import is silently wrong, and that records get the same IDs as in an
 // earlier release.
-func TestImporterOnRandomlyGeneratedExports(t *testing.T) {
+func TestImporterReadsRandomExportsCorrectly(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	earlier := t.TempDir()

@@ -184,7 +184,7 @@ var lies = []lie{
 			r.Skew = -24 * time.Hour
 			yesterday := r.Seal()
 			shown := yesterday
-			s.Must(shown.Cosign(s.T.Context(), s.urls[witness]))
+			s.Must(shown.FetchCosignature(s.T.Context(), s.urls[witness]))
 			return yesterday
 		},
 		refuses: map[party]string{auditor: "clock", company: "cosigned afresh", newcomer: "cosigned afresh"},

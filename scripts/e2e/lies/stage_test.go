@@ -105,7 +105,7 @@ func (s *stage) present(v *rogue.Snapshot, p party, passport registry.ID) error 
 		return err
 	}
 
-	err := v.Cosign(s.T.Context(), s.urls[p])
+	err := v.FetchCosignature(s.T.Context(), s.urls[p])
 	if err == nil || p == witness {
 		return err
 	}

@@ -38,7 +38,7 @@ type bucket struct {
 }
 
 func newBucket(c *country) *bucket {
-	endpoint := storagetest.MinIO(c.t)
+	endpoint := storagetest.StartMinIO(c.t)
 	b := &bucket{country: c, address: strings.TrimPrefix(endpoint, "http://"), credentialsFile: c.site.Path("bucket-credentials")}
 	b.owner = b.clientFromEnv()
 	c.must(b.owner.MakeBucket(c.ctx, bucketName, minio.MakeBucketOptions{ObjectLocking: true}))

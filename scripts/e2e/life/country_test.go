@@ -144,7 +144,7 @@ func (c *country) awaitReady(n *fleet.Node) error {
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
 	err = c.await(testkit.ConditionAsErrorFunc("a leader", func() bool {
 		for _, n := range c.VoterNodes() {
-			overview, err := n.Overview(c.ctx)
+			overview, err := n.ClusterOverview(c.ctx)
 			if err == nil && overview.Leader == n.Name {
 				leader = n
 				term = overview.Term

@@ -45,9 +45,9 @@ var (
 	}
 )
 
-// TestRegistryLifecycle checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time,
+// TestNoWriteIsLostDuringRegistryMaintenance checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time,
 // whatever the operator does meanwhile. With -short, it skips the loss of all disks and the restore.
-func TestRegistryLifecycle(t *testing.T) {
+func TestNoWriteIsLostDuringRegistryMaintenance(t *testing.T) {
 	testkit.FailUnlessRoot(t)
 	if testing.Short() {
 		playRoutine(t)
@@ -69,7 +69,7 @@ func playRoutine(t *testing.T) {
 
 func playRoutineAndDisaster(t *testing.T) {
 	release := released.Latest()
-	oldBinary, err := release.Binary(t.Context())
+	oldBinary, err := release.BinaryPath(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ var clients = []struct {
 	{name: "django-allauth", program: "django-admin", source: "shop.py", callback: "/accounts/oidc/dcann/login/callback/"},
 }
 
-func TestSignInWithThirdPartyOIDCLibraries(t *testing.T) {
+func TestConnectorWorksWithThirdPartyOIDCLibraries(t *testing.T) {
 	_, err := os.Stat("node_modules/better-auth")
 	testkit.FailIfToolMissing(t, "the npm packages of scripts/e2e/logins", err)
 	w := startDemo(t)

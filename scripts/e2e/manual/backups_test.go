@@ -37,9 +37,9 @@ const (
 `
 )
 
-// TestBackupsPage runs the commands of backups.md against three nodes and MinIO, and then checks the page's claims about the
+// TestBackupInstructionsWorkAsDocumented runs the commands of backups.md against three nodes and MinIO, and then checks the page's claims about the
 // bucket and the fetched copies.
-func TestBackupsPage(t *testing.T) {
+func TestBackupInstructionsWorkAsDocumented(t *testing.T) {
 	testkit.SkipIfShort(t)
 	h := typeBackupsPage(t, bash)
 
@@ -50,7 +50,7 @@ func TestBackupsPage(t *testing.T) {
 	t.Run("an emptied source", h.checkEmptiedSource)
 }
 
-func TestBackupsPageInZsh(t *testing.T) {
+func TestBackupInstructionsWorkInZsh(t *testing.T) {
 	testkit.SkipIfShort(t)
 	typeBackupsPage(t, zsh)
 }
@@ -92,7 +92,7 @@ func blockOf(t *testing.T, block *regexp.Regexp, page string) string {
 // then acts as the administrator, and "aws-as-node" as that user.
 func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	t.Helper()
-	endpoint = storagetest.MinIO(t)
+	endpoint = storagetest.StartMinIO(t)
 	t.Setenv("AWS_ENDPOINT_URL_S3", endpoint) // so that no edit to the page can send requests to Amazon
 
 	saveCredentials := func(command, file string) {

@@ -66,7 +66,7 @@ sign-key: gate-key.pem
 http: $address
 refresh: 1s
 END`)
-	e2e.Serve(t, h.dir, nil, "gate", "--config", h.path("n1/etc/dcann/gate.yaml"))
+	e2e.StartDcannServer(t, h.dir, nil, "gate", "--config", h.path("n1/etc/dcann/gate.yaml"))
 }
 
 func (h *hosts) path(name string) string { return filepath.Join(h.dir, name) }

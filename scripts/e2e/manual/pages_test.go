@@ -47,8 +47,8 @@ var (
 // order. README.md in this directory says how to write a page.
 func TestPages(t *testing.T) { typePages(t, bash) }
 
-// TestGuidesInZsh repeats TestPages in zsh, the default shell of macOS.
-func TestGuidesInZsh(t *testing.T) {
+// TestGuidesWorkInZsh repeats TestPages in zsh, the default shell of macOS.
+func TestGuidesWorkInZsh(t *testing.T) {
 	testkit.SkipIfShort(t)
 	typePages(t, zsh)
 }

@@ -30,7 +30,7 @@ func TestMacOSFirstTier(t *testing.T) {
 	}
 }
 
-func TestMacOSDemo(t *testing.T) {
+func TestDemoRunsOnMacOS(t *testing.T) {
 	proc.Output(t, goOnMacOS(t, "run", "./cmd/dcann", "demo", "--once"))
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestWalletJourneyInWebKit runs the wallet's main user journey in WebKitGTK, which needs a display.
-func TestWalletJourneyInWebKit(t *testing.T) {
+// TestBrowserWalletWorksInWebKit runs the wallet's main user journey in WebKitGTK, which needs a display.
+func TestBrowserWalletWorksInWebKit(t *testing.T) {
 	term := newTerminal(t, t.TempDir(), proc.DcannBinaryPath(t))
 	demo := term.startDemo()
 

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestWindowsClientCommandsUnderWine runs a holder's and a company's commands with dcann.exe under Wine. The servers run on Linux.
-func TestWindowsClientCommandsUnderWine(t *testing.T) {
+// TestWindowsClientWorksUnderWine runs a holder's and a company's commands with dcann.exe under Wine. The servers run on Linux.
+func TestWindowsClientWorksUnderWine(t *testing.T) {
 	program := crossCompile(t, "dcann.exe", "GOOS=windows")
 	linux := newTerminal(t, t.TempDir(), proc.DcannBinaryPath(t))
 	linux.startDemo()

@@ -32,7 +32,7 @@ func startWine(t *testing.T) (env []string) {
 	}
 
 	// wineserver leaves its process group, so it must be stopped with "wineserver --kill".
-	cancel, err := proc.AtExit("env", "WINEPREFIX="+prefix, wineServer, "--kill")
+	cancel, err := proc.RunCommandAtExit("env", "WINEPREFIX="+prefix, wineServer, "--kill")
 	check(t, err)
 	t.Cleanup(func() {
 		proc.Run(t, e2e.Command("", env, wineServer, "--kill"))

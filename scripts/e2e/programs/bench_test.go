@@ -25,9 +25,9 @@ type loadReport struct {
 	Errors                   map[string]int
 }
 
-// TestBenchmarkTools runs the benchmarks' load generator against a real node, and compares the responses of the baseline server
+// TestLoadGeneratorWorksWithRealNode runs the benchmarks' load generator against a real node, and compares the responses of the baseline server
 // with the node's. It does not measure speed.
-func TestBenchmarkTools(t *testing.T) {
+func TestLoadGeneratorWorksWithRealNode(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	url, data := e2e.StartNode(t)

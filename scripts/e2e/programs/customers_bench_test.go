@@ -216,7 +216,7 @@ func (c *crowd) restoreGate() {
 	}
 
 	c.gate.start()
-	c.Await(func() error { return c.signInAtGate(c.T.Context(), 0) })
+	c.RetryUntilOK(func() error { return c.signInAtGate(c.T.Context(), 0) })
 }
 
 func kib(bytes int64) float64 { return float64(bytes) / 1024 }

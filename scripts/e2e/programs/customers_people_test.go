@@ -56,8 +56,8 @@ type revocable struct {
 // customer's records once.
 func (c *crowd) addTemplate() {
 	c.template = c.newPeople(1)[0]
-	c.Await(func() error { return c.logIn(c.T.Context(), c.template) })
-	c.Await(func() error { return c.readRecords(c.T.Context(), c.template) })
+	c.RetryUntilOK(func() error { return c.logIn(c.T.Context(), c.template) })
+	c.RetryUntilOK(func() error { return c.readRecords(c.T.Context(), c.template) })
 }
 
 func (c *crowd) addPeople(n, revocations int) {

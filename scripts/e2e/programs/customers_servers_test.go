@@ -86,7 +86,7 @@ func (c *crowd) startGate(node, database string) {
 	c.gate.start()
 
 	record := &registry.Record{Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}}
-	c.Await(func() (err error) {
+	c.RetryUntilOK(func() (err error) {
 		c.vault, err = vault.Discover(c.T.Context(), c.provider, record, c.transport)
 		return err
 	})
@@ -115,7 +115,7 @@ func (c *crowd) startConnector(database string) {
 		"  tea: {title: Tea, tags: [tea], scopes: [purchases], application: app, redirect-uri: %q}", settings, database, callback))
 	c.connector.start()
 
-	c.Await(func() error {
+	c.RetryUntilOK(func() error {
 		_, text, err := c.send(c.T.Context(), nil, "GET", c.public+grant.PathOffers, nil)
 		if err == nil {
 			c.offer, err = grant.ParseOffer(strings.TrimSpace(text))

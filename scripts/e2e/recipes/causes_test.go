@@ -57,7 +57,7 @@ func testCausesOfOneNode(t *testing.T) {
 
 	restart("--shutdown-delay 1h")
 	s.Running["xa/n1"].Signal(syscall.SIGTERM)
-	s.Await(testkit.ConditionAsErrorFunc("the node drains", func() bool {
+	s.RetryUntilOK(testkit.ConditionAsErrorFunc("the node drains", func() bool {
 		status, _, _ := sitetest.Get(s.node + wire.PathReady)
 		return status == http.StatusServiceUnavailable
 	}))
@@ -81,8 +81,8 @@ func testCausesOfCluster(t *testing.T) {
 
 	s.expectCause("outcome-unknown", trial{frozen: []string{"xa/n2", "xa/n3"}, prepare: func() []byte {
 		s.AwaitHealthy(urls)
-		s.Await(func() error { return s.TryMakeLeader("n1") })
-		s.Await(func() error { return s.submit(s.node, s.newCreate(testkit.Key()).Bytes()) })
+		s.RetryUntilOK(func() error { return s.TryMakeLeader("n1") })
+		s.RetryUntilOK(func() error { return s.submit(s.node, s.newCreate(testkit.Key()).Bytes()) })
 		return s.newCreate(testkit.Key()).Bytes()
 	}})
 

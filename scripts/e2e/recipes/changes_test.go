@@ -37,7 +37,7 @@ type jobs struct {
 
 // This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
 // grants. This shows that the job deletes a row because of the grant feed or a reset, and not by checking every grant.
-func TestGrantFeedRecipe(t *testing.T) {
+func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestDailyGrantCheckRecipe runs docs/recipes/daily.*. TestLibrariesAgreeOnGrantStatus covers the individual grant states.
-func TestDailyGrantCheckRecipe(t *testing.T) {
+// TestDailyRecipeChecksStoredGrants runs docs/recipes/daily.*. TestLibrariesAgreeOnGrantStatus covers the individual grant states.
+func TestDailyRecipeChecksStoredGrants(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)

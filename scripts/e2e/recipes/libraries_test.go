@@ -151,7 +151,7 @@ func (s *fixture) testInterception(t *testing.T) {
 	}
 }
 
-func TestPythonLibrary(t *testing.T) {
+func TestPythonLibraryPassesItsUnitTests(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("/usr/bin/python3", "-B", "-m", "unittest")
 	cmd.Dir = "registry/client/python"

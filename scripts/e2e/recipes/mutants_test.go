@@ -16,7 +16,7 @@ import (
 )
 
 // This test disables one grant check at a time, in a copy of each library. At least one test vector must then fail.
-func TestDisablingAnyGrantCheckFailsATestVector(t *testing.T) {
+func TestEveryGrantCheckIsCoveredByTestVector(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	const python = "cd python && /usr/bin/python3 -B -m unittest --failfast tests.test_vectors.GrantVectors 2>&1"

@@ -117,7 +117,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	address := domain.Listener.Addr().String()
 	host := s.FreeAddressOn("127.0.0.1")
 	company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
 			"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri http://%s/back %s",
 			sitetest.ReplaceIPWithLocalhost(address), company)
@@ -159,7 +159,7 @@ const (
 // awaitMember waits until the coalition with the data directory "club" reports one member.
 func (s *site) awaitMember() {
 	s.T.Helper()
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		if status := s.Run("coalition status --data club -o json"); !strings.Contains(status, `"members": 1`) {
 			return fmt.Errorf("the coalition has no member: %s", status)
 		}

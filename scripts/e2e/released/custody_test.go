@@ -112,7 +112,7 @@ func TestUnfinishedStrandMoveResumesAfterUpgrade(t *testing.T) {
 	s.Program = s.current
 	s.StartServer("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
 	s.StartServer("next", "%s", s.StopServer("next", syscall.SIGTERM))
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		listed, err := s.TryRun("strand move --wallet phone --list")
 		if err == nil && !strings.Contains(listed, "purchases") {
 			t.Fatalf("no move is listed:\n%s", listed)

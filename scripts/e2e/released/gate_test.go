@@ -67,7 +67,7 @@ func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
 	s.Run("gate restore --data gate --revocations revocations gate.backup")
 	s.StartServer("gate", "%s", g.Line)
 	s.AwaitResponseContaining(g.Readyz, "")
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("vault ls purchases")
 		return err
 	}) // the gate refuses logins in the same second as the restore
@@ -138,7 +138,7 @@ func TestDowngradedGateReplaysErasure(t *testing.T) {
 // revocation.
 func (s *site) awaitRevoked() {
 	s.T.Helper()
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		if _, err := s.TryRun("fetch get --key shop-sign.pem first.grant kept"); !strings.Contains(fmt.Sprint(err), "revoked") {
 			return fmt.Errorf("got the error %v, want revoked", err)
 		}

@@ -56,7 +56,7 @@ func (c *mixedCluster) serve(n int, flags string) {
 func (c *mixedCluster) lead(n int) {
 	c.T.Helper()
 	c.AwaitHealthy(c.urls)
-	c.Await(func() error { return c.TryMakeLeader(fmt.Sprintf("n%d", n)) })
+	c.RetryUntilOK(func() error { return c.TryMakeLeader(fmt.Sprintf("n%d", n)) })
 }
 
 // A leader loses quorum while a follower of the other release is forwarding a write.
@@ -144,7 +144,7 @@ func TestMixedVersionClusterHidesPrivateAddresses(t *testing.T) {
 		c.expectPublicPages(id)
 
 		c.StopServer(nodeName(3), syscall.SIGKILL)
-		c.Await(func() error {
+		c.RetryUntilOK(func() error {
 			o, _ := c.ClusterStatus()
 			if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return strings.Contains(n.Unreachable, c.peerAddresses[2]) }) {
 				return fmt.Errorf("%+v: expected that the operator sees the address at which n3 is unreachable", o.Nodes)
@@ -222,7 +222,7 @@ func TestBothReleasesFormatSettingsIdentically(t *testing.T) {
 func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	c.T.Helper()
 	var status string
-	c.Await(func() (err error) {
+	c.RetryUntilOK(func() (err error) {
 		status, err = c.TryRun("cluster status --admin unix:%s/data/admin.sock -o json", nodeName(leader))
 		if strings.Contains(status, "settings are not checked") {
 			return errors.New(status)
@@ -250,7 +250,7 @@ func TestClusterStatusCommandWorksAcrossReleases(t *testing.T) {
 		for _, program := range []string{c.old, c.current} {
 			c.Program = program
 			for _, asked := range bothLeaders {
-				c.Await(func() error {
+				c.RetryUntilOK(func() error {
 					status, err := c.TryRun("cluster status --check --admin unix:%s/data/admin.sock", nodeName(asked))
 					knowsBackup := program == c.current && asked == 2
 					if err == nil && strings.Contains(status, "last backup: ") != knowsBackup {

@@ -126,7 +126,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 		s.StartNode(node)
 		s.AwaitHealthy(urls)
 	}
-	s.Await(func() error { return s.TryMakeLeader("n1") })
+	s.RetryUntilOK(func() error { return s.TryMakeLeader("n1") })
 
 	// Every node rejects a field that requires the next cluster version.
 	motto := newCreateOpWith(t, "Motto")
@@ -167,7 +167,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	// After its upgrade, n3 catches up.
 	s.Program = next
 	s.StartNode("xa/n3")
-	s.Await(testkit.ConditionAsErrorFunc("n1 hears that all know the next cluster version", func() bool {
+	s.RetryUntilOK(testkit.ConditionAsErrorFunc("n1 hears that all know the next cluster version", func() bool {
 		o, _ := s.ClusterStatus()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
 			return n.MaxClusterVersion != state.MaxClusterVersion+1

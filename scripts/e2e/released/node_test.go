@@ -69,7 +69,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
 		if i == 0 { // make the upgraded node the leader of the old ones
-			s.Await(func() error { return s.TryMakeLeader("n1") })
+			s.RetryUntilOK(func() error { return s.TryMakeLeader("n1") })
 			w.awaitMoreWrites()
 		}
 		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
@@ -96,7 +96,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 }
 
 // Nodes of both releases reject a Raft entry with a bad signature, so their states do not diverge.
-func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
+func TestOldAndNewNodesBothRejectBadSignature(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.current = proc.DcannBinaryPath(t, "chaos")
@@ -113,7 +113,7 @@ func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 	s.Must(err)
 	defer leader.Close()
 	submitDamaged := func() error {
-		s.Await(func() error { return s.TryMakeLeader("n1") })
+		s.RetryUntilOK(func() error { return s.TryMakeLeader("n1") })
 		op, err := newCreateOp(testkit.Key())
 		s.Must(err)
 		s.WriteFile("spoil", "damage "+string(op.Bytes()))
@@ -148,7 +148,7 @@ func (s *site) expectResolves(url string, ids []string) {
 // member.
 func (s *site) raiseClusterVersion() {
 	s.T.Helper()
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		out, refusal := s.TryRun("cluster upgrade --admin unix:xa/n1/data/admin.sock")
 		if o, err := s.ClusterStatus(); err != nil || o.ClusterVersion != state.MaxClusterVersion {
 			return fmt.Errorf("cluster version %d, %v: expected %d; upgrade said: %s %v",
@@ -211,7 +211,7 @@ func (s *site) startWriter(urls []string) *writer {
 func (w *writer) awaitMoreWrites() {
 	w.s.T.Helper()
 	want := w.acknowledged.Load() + 10
-	w.s.Await(func() error {
+	w.s.RetryUntilOK(func() error {
 		if w.acknowledged.Load() < want {
 			return errors.New("no more writes are acknowledged")
 		}
@@ -273,7 +273,7 @@ var operatorDetails = regexp.MustCompile(`details:|127\.\d+\.\d+\.\d+|/site-|can
 // awaitCause waits until the node's /readyz contains want. The test fails if any response matches operatorDetails.
 func (s *site) awaitCause(url, want string) {
 	s.T.Helper()
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, body, err := sitetest.Get(url + "/readyz")
 		if operatorDetails.MatchString(body) {
 			s.T.Fatalf("%s/readyz shows an operator's details: %s", url, body)

@@ -30,7 +30,7 @@ func (s *site) fill(halfway func()) (r records) {
 	s.Run("passport deactivate --yes --key carol.pem %s", r.erased)
 	r.vault = s.RegisterProvider()
 	r.shop = s.RegisterCompany()
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("passport erase --yes --key carol.pem %s", r.erased)
 		return err
 	})

@@ -71,8 +71,8 @@ func (r Release) SourceDir(ctx context.Context) (string, error) {
 	})
 }
 
-// Binary returns the path of the release's dcann. The first call builds it, which can take minutes.
-func (r Release) Binary(ctx context.Context) (string, error) {
+// BinaryPath returns the path of the release's dcann. The first call builds it, which can take minutes.
+func (r Release) BinaryPath(ctx context.Context) (string, error) {
 	tree, err := r.SourceDir(ctx)
 	if err != nil {
 		return "", err

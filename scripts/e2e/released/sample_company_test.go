@@ -70,12 +70,12 @@ func (s *site) expectLoginRequirements() {
 		tooLittle = ""
 		enough = "&nonce=2"
 	}
-	if _, back := s.Visit(nil, authorize+tooLittle, nil); !strings.Contains(back, "PKCE+is+required") {
+	if _, back := s.GetOrPostForm(nil, authorize+tooLittle, nil); !strings.Contains(back, "PKCE+is+required") {
 		s.T.Errorf("a login with too little leads to %q, want its refusal", back)
 	}
 
-	s.Await(func() error { // the accreditation may not be proved yet
-		page, back := s.Visit(nil, authorize+enough, nil)
+	s.RetryUntilOK(func() error { // the accreditation may not be proved yet
+		page, back := s.GetOrPostForm(nil, authorize+enough, nil)
 		if !strings.Contains(page, `name="login"`) {
 			return fmt.Errorf("a login with %s leads to %q: expected the choice of wallets", enough, back)
 		}
@@ -96,7 +96,7 @@ func (s *site) storeDesk() {
 		if strings.Contains(page, `name="warned"`) {
 			form.Set("warned", s.FormField(page, "warned"))
 		}
-		s.Visit(nil, desk+"application", form)
+		s.GetOrPostForm(nil, desk+"application", form)
 		s.notes.Texts[name] = id
 	}
 
@@ -106,7 +106,7 @@ func (s *site) storeDesk() {
 
 // awaitDesk returns the link of the clerk's page.
 func (s *site) awaitDesk() string {
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := os.Stat(s.Path("desk/link.txt"))
 		return err
 	})

@@ -31,7 +31,7 @@ func storeErasure(s *site) {
 	s.Run("passport deactivate --yes --key carol.pem %s", carol)
 	s.restart(url, syscall.SIGTERM) // flushes the record to an SSTable
 
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("passport erase --yes --key carol.pem %s", carol)
 		return err
 	})

@@ -154,7 +154,7 @@ func (s *site) openWallets() {
 	}
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String(), "DCANN_PASSPHRASE=a few words")
 	s.Run("verify --trust trust.txt --at seal alice.json")
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("resolve --trust trust.txt %s", s.text("alice"))
 		return err
 	})
@@ -194,7 +194,7 @@ func (s *site) openWallets() {
 // expectHistoriesVerify waits until the full check has verified all changed records of a country.
 func (s *site) expectHistoriesVerify(country string) {
 	s.T.Helper()
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		out := s.Run("cluster check --full --admin unix:%s/n1/data/admin.sock", country)
 		if !allVerified.MatchString(out) {
 			return errors.New(out)

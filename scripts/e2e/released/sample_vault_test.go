@@ -54,7 +54,7 @@ func openVault(s *site) {
 	}
 
 	expectServing := func() {
-		s.Await(func() error {
+		s.RetryUntilOK(func() error {
 			_, err := s.TryRun("vault ls purchases")
 			return err
 		}) // the gate refuses logins in the same second as a restore

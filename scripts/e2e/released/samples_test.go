@@ -126,7 +126,7 @@ func (s *site) resumeNode(country string) (url string) {
 	s.Run("cluster renew --dir %s", country)
 	s.StartNode(country + "/n1")
 	url = s.text(country)
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
 		return err
 	})

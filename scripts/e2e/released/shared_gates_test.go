@@ -66,7 +66,7 @@ func TestGatesWithSharedDatabaseCanUpgradeInTurn(t *testing.T) {
 	expectOnlyNewTokens := func() {
 		t.Helper()
 		for _, gate := range []string{g.Readyz, sibling} {
-			s.Await(func() error { return s.checkToken(gate, oldToken, secretUnknown) })
+			s.RetryUntilOK(func() error { return s.checkToken(gate, oldToken, secretUnknown) })
 			s.Must(s.checkToken(gate, s.shopToken(), secretKnown))
 		}
 		for _, s.Program = range []string{s.old, s.current} {

@@ -37,7 +37,7 @@ func previousSite(t *testing.T) *site {
 	s.release = released.Latest()
 
 	var err error
-	s.old, err = s.release.Binary(t.Context())
+	s.old, err = s.release.BinaryPath(t.Context())
 	s.Must(err)
 	s.Program = s.old
 	return s

@@ -20,7 +20,7 @@ import (
 // The previous release's resolver, witnesses and auditor must accept what the current nodes store, including writes that the
 // nodes normalise. The resolver responds only if the auditor has cosigned the checkpoint, so its responses show that the auditor
 // agrees.
-func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
+func TestOldVerifiersAcceptUpgradedRegistry(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	n := s.startNetwork()

@@ -46,7 +46,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 }
 
 // The registry accepts a create operation, but the response is lost. After the upgrade, the wallet must resend the same bytes.
-func TestUpgradedWalletResendsWriteWhoseResponseWasLost(t *testing.T) {
+func TestWalletResendsUnconfirmedWriteAfterUpgrade(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	node, err := url.Parse(s.StartSingleNode())

@@ -85,7 +85,7 @@ func TestLookupsSurviveRollingRestartBehindHAProxy(t *testing.T) {
 }
 
 // A draining leader transfers leadership before it shuts down, and still accepts writes meanwhile.
-func TestDrainingLeaderTransfersLeadership(t *testing.T) {
+func TestLeaderTransfersLeadershipBeforeShutdown(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)

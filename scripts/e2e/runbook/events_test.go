@@ -86,7 +86,7 @@ func (l *listener) all() map[uint64]wire.Event {
 }
 
 // Every node streams the same events, live. If a node is lost, its clients resume at another node.
-func TestEventStreamAcrossClusterNodes(t *testing.T) {
+func TestEveryNodeSendsTheSameEvents(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newGrownCluster(t)

@@ -105,7 +105,7 @@ func (s identityScene) customerAt(server string) string {
 
 func (s identityScene) lead(node string) {
 	s.T.Helper()
-	s.Await(func() error { return s.TryMakeLeader(node) })
+	s.RetryUntilOK(func() error { return s.TryMakeLeader(node) })
 	s.AwaitHealthy(s.nodes)
 }
 
@@ -162,7 +162,7 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 			signalFollowers(syscall.SIGSTOP)
 			s.postApproval(step)
 		case "Answered":
-			s.Await(testkit.ConditionAsErrorFunc("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
+			s.RetryUntilOK(testkit.ConditionAsErrorFunc("the approval is taken", func() bool { return s.postApproval(step) < 300 }))
 		}
 		line := s.StopServer("xa/n1", syscall.SIGKILL)
 		signalFollowers(syscall.SIGCONT)
@@ -203,7 +203,7 @@ func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 
 	for i := range w.rounds {
 		want := w.rounds[i].Load() + 2 // the first success may have started before this call
-		s.Await(testkit.ConditionAsErrorFunc("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
+		s.RetryUntilOK(testkit.ConditionAsErrorFunc("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
 	}
 }
 

@@ -21,7 +21,7 @@ var warnings = regexp.MustCompile(`(?m)^.* level=(WARN|ERROR) .*$`)
 func awaitLog(s *sitetest.Site, name, pattern string) {
 	s.T.Helper()
 	line := regexp.MustCompile(pattern)
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		if !line.MatchString(s.Running[name].Log()) {
 			return fmt.Errorf("%s has not logged %s", name, pattern)
 		}
@@ -44,7 +44,7 @@ func TestReplacingNodeCausesNoWarning(t *testing.T) {
 		awaitLog(s, node, "msg=ready")
 	}
 	s.AwaitHealthy(urls)
-	s.Await(func() error { return s.TryMakeLeader("n1") })
+	s.RetryUntilOK(func() error { return s.TryMakeLeader("n1") })
 
 	address := s.FreeAddress()
 	s.Run("cluster init --dir xa --add n4=%s,%s", address, s.FreeAddress())
@@ -68,7 +68,7 @@ func TestReplacingNodeCausesNoWarning(t *testing.T) {
 	}
 
 	s.StopServer("xa/n4", syscall.SIGKILL)
-	s.Await(func() error {
+	s.RetryUntilOK(func() error {
 		if !strings.Contains(s.Running["xa/n2"].Log()+s.Running["xa/n3"].Log(), `level=WARN msg="member unreachable"`) {
 			return errors.New("no node warns about the dead voter")
 		}

@@ -283,8 +283,8 @@ func procedureMajority(t *testing.T) {
 	d.expectRecords(append(ids, w.end()...), "n1", "n2", "n3")
 }
 
-// TestClusterRecoversFromReplicaAfterLosingAllVoters recovers from a replica, which has writes that no backup has.
-func TestClusterRecoversFromReplicaAfterLosingAllVoters(t *testing.T) {
+// TestReplicaCanRestoreClusterIfAllVotersAreLost recovers from a replica, which has writes that no backup has.
+func TestReplicaCanRestoreClusterIfAllVotersAreLost(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newGrownCluster(t)

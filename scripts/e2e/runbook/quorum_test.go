@@ -89,7 +89,7 @@ func (c *auditedCountry) decide(flags ...string) string {
 func (c *auditedCountry) changePolicy(flags string) {
 	name := c.newName()
 	c.Run("policy next --key xa/accreditation.pem --out %s %s", name, flags)
-	c.Await(func() error { // retry until the node has fetched the latest root zone
+	c.RetryUntilOK(func() error { // retry until the node has fetched the latest root zone
 		_, err := c.TryRun("policy submit --config xa/n1/node.yaml %s", name)
 		return err
 	})
@@ -127,7 +127,7 @@ func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
 }
 
 // This test follows docs/upgrading.md, and then "A break-in on a server" in docs/guides/keys.md.
-func TestAuditorQuorumAfterServerCompromise(t *testing.T) {
+func TestCountryCanRecoverAfterServerIsCompromised(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
@@ -136,7 +136,7 @@ func TestAuditorQuorumAfterServerCompromise(t *testing.T) {
 		line := s.StopServer("audit-"+server, syscall.SIGTERM)
 		c.expectNewProof()
 		s.StartServer("audit-"+server, "%s", line)
-		s.Await(func() error {
+		s.RetryUntilOK(func() error {
 			if said := s.Run("health http://%s", address); strings.Contains(said, "replaying") || strings.Contains(said, "country xa ") {
 				return errors.New(said)
 			}

@@ -47,7 +47,7 @@ type production struct {
 
 func startProduction(t *testing.T) *production {
 	database := storagetest.StartPostgres(t)
-	p := &production{Site: newSite(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
+	p := &production{Site: newSite(t), endpoint: storagetest.StartMinIO(t), databases: []string{database(t), database(t)}}
 	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
 
 	p.WriteFile("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
@@ -112,7 +112,7 @@ func (p *production) contents() map[string]string {
 // listeners and connections.
 func (p *production) pause() (contents map[string]string) {
 	p.signalAll(syscall.SIGSTOP)
-	p.Await(testkit.ConditionAsErrorFunc("production to rest", func() bool {
+	p.RetryUntilOK(testkit.ConditionAsErrorFunc("production to rest", func() bool {
 		earlier := contents
 		contents = p.contents()
 		return maps.Equal(earlier, contents)
@@ -142,7 +142,7 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 
 // A test restore ("restore --rehearse") runs with the production settings. It must change no file, database or bucket, and must
 // open no connection.
-func TestProductionIsUntouchedByTestRestore(t *testing.T) {
+func TestRehearsingRestoreDoesNotAffectProduction(t *testing.T) {
 	testkit.SkipIfShort(t)
 	p := startProduction(t)
 

@@ -212,7 +212,7 @@ func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
 	defer cancel()
-	o, err := fleet.Overview(ctx, filepath.Join(d.servers[node].dir, "lib", "dcann"))
+	o, err := fleet.ClusterOverview(ctx, filepath.Join(d.servers[node].dir, "lib", "dcann"))
 	return o, err == nil
 }
 

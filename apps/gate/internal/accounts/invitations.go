@@ -32,12 +32,12 @@ import (
 type Invitation struct {
 	ID string `json:"id"`
 	Profile
-	Folders  []Folder    `json:"folders,omitempty"`
-	Status   string      `json:"status"` // open, expired or redeemed
-	Created  time.Time   `json:"created,omitzero"`
-	Until    time.Time   `json:"until"`
-	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
-	Redeemed time.Time   `json:"redeemed,omitzero"`
+	Folders  []InvitedFolder `json:"folders,omitempty"`
+	Status   string          `json:"status"` // open, expired or redeemed
+	Created  time.Time       `json:"created,omitzero"`
+	Until    time.Time       `json:"until"`
+	Passport registry.ID     `json:"passport,omitzero"` // the customer that redeemed it
+	Redeemed time.Time       `json:"redeemed,omitzero"`
 }
 
 const (
@@ -55,8 +55,8 @@ func (i Invitation) Compare(other Invitation) int {
 type InvitationRow struct {
 	Profile                  Profile
 	Created, Until, Redeemed int64
-	By                       registry.ID // the passport that redeemed it
-	Folders                  []Folder    `cbor:",omitempty"`
+	By                       registry.ID     // the passport that redeemed it
+	Folders                  []InvitedFolder `cbor:",omitempty"`
 }
 
 // readInvitation reads an invitation's row, and calls expireIfInDoubt on it.
@@ -146,7 +146,7 @@ func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow,
 		last = infos[len(infos)-1].Key
 		end = last + "\x00"
 	}
-	open := storage.Scan[rows.RawValue](&t.Txn, rows.PrefixInvitation, after, end, rows.PageSize)
+	open := storage.ScanRows[rows.RawValue](&t.Txn, rows.PrefixInvitation, after, end, rows.PageSize)
 	if len(open) == rows.PageSize {
 		last = open[len(open)-1].Key
 	}
@@ -188,8 +188,8 @@ type Invitations struct {
 	Required bool // new customers need an invitation (gate.Config.Invitations)
 }
 
-// Redeemer returns the passport that has redeemed the invitation with this id.
-func (is *Invitations) Redeemer(ctx context.Context, id string) (registry.ID, error) {
+// RedeemedBy returns the passport that has redeemed the invitation with this id.
+func (is *Invitations) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
 	var row InvitationRow
 	err := is.Store.View(ctx, func(t *rows.Txn) error {
 		var hash string
@@ -204,8 +204,8 @@ func (is *Invitations) Redeemer(ctx context.Context, id string) (registry.ID, er
 	return row.By, err
 }
 
-// Each calls fn for each invitation, in no particular order, and stops at the first error.
-func (is *Invitations) Each(ctx context.Context, fn func(Invitation) error) error {
+// ForEachInvitation calls fn for each invitation, in no particular order, and stops at the first error.
+func (is *Invitations) ForEachInvitation(ctx context.Context, fn func(Invitation) error) error {
 	return eachInvitation(ctx, is.Store, func(hash string, row InvitationRow) error { return fn(row.toAPI(hash, is.Now())) })
 }
 
@@ -304,7 +304,7 @@ func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.A
 
 // Redeem consumes the code of an invitation that carries folders, and returns those folders. The result alreadyRedeemed is true if this
 // passport has already redeemed the code. Otherwise the caller must assign the folders in the same transaction.
-func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, alreadyRedeemed bool, _ error) {
+func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []InvitedFolder, alreadyRedeemed bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)
 	t.Lock(rows.PrefixStrandFolder)

@@ -16,23 +16,23 @@ import (
 // again creates no duplicates. The lock rows.PrefixStrandFolder guards both indexes. An index entry is valid only while its
 // invitation exists, because a 0.21.0 gate deletes an invitation but leaves its index entries.
 
-// Folder is an existing upstream folder that an invitation assigns to the customer who redeems it.
-type Folder struct {
+// InvitedFolder is an existing upstream folder that an invitation assigns to the customer who redeems it.
+type InvitedFolder struct {
 	Path   string   `json:"path"`
 	Strand string   `json:"strand,omitzero"` // the new strand's ID, if the passport does not already use it
 	Class  []string `json:"class"`           // the new strand's data classes
 }
 
-func (f Folder) equal(other Folder) bool {
+func (f InvitedFolder) equal(other InvitedFolder) bool {
 	return f.Path == other.Path && f.Strand == other.Strand && slices.Equal(f.Class, other.Class)
 }
 
 // InvitationRequest describes one invitation to issue.
 type InvitationRequest struct {
 	// Secret is the random part of the code. Repeating a request with the same secret returns the existing invitation.
-	Secret  string   `json:"secret"`
-	Profile Profile  `json:"profile"`
-	Folders []Folder `json:"folders,omitempty"`
+	Secret  string          `json:"secret"`
+	Profile Profile         `json:"profile"`
+	Folders []InvitedFolder `json:"folders,omitempty"`
 }
 
 // Code returns the invitation's code. If the invitation carries folders, the code also names the provider.
@@ -46,7 +46,7 @@ func (r InvitationRequest) Code(provider registry.ID) string {
 // matches reports whether a stored invitation has r's folders and profile. For a redeemed invitation it ignores the profile,
 // which may have changed since.
 func (r InvitationRequest) matches(row InvitationRow) bool {
-	return slices.EqualFunc(r.Folders, row.Folders, Folder.equal) && (r.Profile == row.Profile || row.By != "")
+	return slices.EqualFunc(r.Folders, row.Folders, InvitedFolder.equal) && (r.Profile == row.Profile || row.By != "")
 }
 
 // hasFolders is the value of the rows.PrefixInvitation row for an invitation that carries folders. That row normally holds the

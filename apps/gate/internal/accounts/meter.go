@@ -146,7 +146,7 @@ func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
 		}
 		return m.Save(ctx)
 	})
-	finish := func(ctx context.Context, _ string, _ storewalk.StepFunc) error {
+	finish := func(ctx context.Context, _ string, _ storewalk.ProgressFunc) error {
 		return m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error { t.Put(rows.KeyMonth, month); return nil })
 	}
 	return []storewalk.Stage{record, finish}

@@ -91,10 +91,10 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 	return Quota{l, holder, now}
 }
 
-// CheckGrowth returns an error if the given growth would take an account over its quota. Live data must stay within the limit,
+// CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit,
 // and live data plus trash within twice the limit. If only the second rule is broken, the error's text and its RetryAfter say
 // when enough trash will have been purged.
-func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error {
+func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
 		what                     string

@@ -84,7 +84,7 @@ func (r *restore) checkBlobs(ctx context.Context) error {
 	// Count changed files, but not missing ones. A missing file either has a damage row in the backup already, or was purged
 	// while the backup was being made.
 	changed := 0
-	err := damages.Each(ctx, func(_ damage.FileVersion, f damage.File) error {
+	err := damages.ForEachDamagedFile(ctx, func(_ damage.FileVersion, f damage.File) error {
 		if f.Why != string(damage.Missing) {
 			changed++
 		}
@@ -195,7 +195,7 @@ func (l *digestList) next(blob string) string {
 }
 
 func (l *digestList) all(yield func(string) bool) {
-	_ = l.lines.Each(0, func(line string) error { // on error the digests are unknown, so existing blobs are kept
+	_ = l.lines.EachLine(0, func(line string) error { // on error the digests are unknown, so existing blobs are kept
 		if !yield(line) {
 			return rows.ErrStopIteration
 		}

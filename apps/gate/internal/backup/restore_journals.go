@@ -138,7 +138,7 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 		if strings.Contains(key, "/") { // an access row, not the grant itself
 			return nil
 		}
-		if rows.DecodeRow(rows.PrefixGrant+key, value, &row) != nil || !row.IsLive() { // a damaged row counts as revoked
+		if rows.DecodeRow(rows.PrefixGrant+key, value, &row) != nil || !row.IsActiveOrPaused() { // a damaged row counts as revoked
 			return nil
 		}
 

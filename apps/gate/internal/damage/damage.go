@@ -226,8 +226,8 @@ func (d *Tracker) deleteRow(ctx context.Context, key string) error {
 	})
 }
 
-// Each calls fn for every damaged file. It deletes the damage rows of files that have since been replaced or removed.
-func (d *Tracker) Each(ctx context.Context, fn func(FileVersion, File) error) error {
+// ForEachDamagedFile calls fn for every damaged file. It deletes the damage rows of files that have since been replaced or removed.
+func (d *Tracker) ForEachDamagedFile(ctx context.Context, fn func(FileVersion, File) error) error {
 	return rows.Each(ctx, d.Store, rows.PrefixDamage, func(key string, m Row) error {
 		var v FileVersion
 		var holder registry.ID
@@ -251,10 +251,10 @@ func (d *Tracker) Each(ctx context.Context, fn func(FileVersion, File) error) er
 // Count returns the number of damaged files, without I/O.
 func (d *Tracker) Count() int64 { return d.count.Load() }
 
-// Recount counts the damaged files in the store, and updates the value that Count returns.
-func (d *Tracker) Recount(ctx context.Context) error {
+// RecountDamagedFiles counts the damaged files in the store, and updates the value that Count returns.
+func (d *Tracker) RecountDamagedFiles(ctx context.Context) error {
 	var n int64
-	err := d.Each(ctx, func(FileVersion, File) error { n++; return nil })
+	err := d.ForEachDamagedFile(ctx, func(FileVersion, File) error { n++; return nil })
 	if err == nil {
 		d.count.Store(n)
 	}

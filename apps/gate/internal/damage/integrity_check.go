@@ -41,7 +41,7 @@ func (s *IntegrityCheck) CheckAllFiles(ctx context.Context) (failure error) {
 		next, err := s.page(ctx, after)
 		failure = cmp.Or(failure, err)
 		if next == "" || next == after { // finished, or stuck
-			recountErr := s.Recount(ctx)
+			recountErr := s.RecountDamagedFiles(ctx)
 			return errors.Join(failure, recountErr)
 		}
 		after = next

@@ -91,7 +91,7 @@ func (s *BackgroundIntegrityCheck) recheckDamaged(ctx context.Context) error {
 
 	s.rechecked = s.Now()
 	buffer := make([]byte, CopyBufferSize)
-	return s.Each(ctx, func(v FileVersion, _ File) error { return s.checkFile(ctx, v, buffer) })
+	return s.ForEachDamagedFile(ctx, func(v FileVersion, _ File) error { return s.checkFile(ctx, v, buffer) })
 }
 
 // mayRun reports whether this gate may run the check: either a new pass is due, or a pass is in progress and no other gate holds

@@ -17,12 +17,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Cleanup removes the residual data of erased customers that only a full scan can find. It has two passes, and each handles all
+// LeftoverDataCleaner removes the residual data of erased customers that only a full scan can find. It has two passes, and each handles all
 // erasures that were queued when it began:
 //
 //   - in the store: invitations, leftover jobs, and the free pages of the store's file;
 //   - in the file storage: orphans.
-type Cleanup struct {
+type LeftoverDataCleaner struct {
 	Store    rows.Store
 	Provider registry.ID
 	Orphans  *files.OrphanFinder
@@ -40,9 +40,9 @@ const cleanupRest = time.Hour
 type erasureBatch map[string]QueuedErasure
 
 // cleanupStage is a storewalk.Stage that also receives the batch of erasures.
-type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error
+type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step storewalk.ProgressFunc) error
 
-func (c *Cleanup) stagesOf(queue string) []cleanupStage {
+func (c *LeftoverDataCleaner) stagesOf(queue string) []cleanupStage {
 	if queue == rows.PrefixErasedRows {
 		return []cleanupStage{c.dropInvitations, c.dropJobs, c.wipe}
 	}
@@ -50,15 +50,15 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 }
 
 // BackgroundScans returns the two cleanup passes: one scans the store, and the other scans the file storage.
-func (c *Cleanup) BackgroundScans() []storewalk.Pass {
+func (c *LeftoverDataCleaner) BackgroundScans() []storewalk.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
-	inFiles.Hold = c.Deleter.CheckAllowed
+	inFiles.Hold = c.Deleter.CheckDeletionAllowed
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
 // pass returns the cleanup pass for the queue with this key prefix. Each run generates a random string as its storewalk goal, and
 // first tags all queued erasures with that string. The run then handles only the tagged erasures.
-func (c *Cleanup) pass(name, queue string) storewalk.Pass {
+func (c *LeftoverDataCleaner) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
 		if last.Items >= files.SmallStoreThreshold && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
@@ -78,14 +78,14 @@ func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 }
 
 // The "with" method returns a copy of c that uses another deleter.
-func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
+func (c *LeftoverDataCleaner) with(deleter *files.Deleter) *LeftoverDataCleaner {
 	other := *c
 	other.Deleter = deleter
 	return &other
 }
 
 // DrainQueue handles all erasures in a queue immediately, without throttling.
-func (c *Cleanup) DrainQueue(ctx context.Context, queuePrefix string) error {
+func (c *LeftoverDataCleaner) DrainQueue(ctx context.Context, queuePrefix string) error {
 	batch, err := c.load(ctx, queuePrefix, "")
 	if err != nil {
 		return err
@@ -94,9 +94,9 @@ func (c *Cleanup) DrainQueue(ctx context.Context, queuePrefix string) error {
 }
 
 // bind returns a queue's cleanup stages as storewalk stages. Each stage gets its batch of erasures from the load callback.
-func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []storewalk.Stage) {
+func (c *LeftoverDataCleaner) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []storewalk.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
-		stages = append(stages, func(ctx context.Context, after string, step storewalk.StepFunc) error {
+		stages = append(stages, func(ctx context.Context, after string, step storewalk.ProgressFunc) error {
 			batch, err := load(ctx)
 			if err != nil || len(batch) == 0 {
 				return err
@@ -107,7 +107,7 @@ func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, e
 	return stages
 }
 
-func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
+func (c *LeftoverDataCleaner) tag(queue, goal string) storewalk.Stage {
 	return storewalk.NewPrefixStage(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
@@ -123,7 +123,7 @@ func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
 }
 
 // load returns the erasures in a queue that are tagged with the given goal, or all erasures if the goal is empty.
-func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
+func (c *LeftoverDataCleaner) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
 	batch := erasureBatch{}
 	err := rows.Each(ctx, c.Store, queue, func(key string, w QueuedErasure) error {
 		if goal == "" || w.Run == goal {
@@ -134,8 +134,8 @@ func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, e
 	return batch, err
 }
 
-func (c *Cleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ storewalk.StepFunc) error {
-	if err := c.Store.DeleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
+func (c *LeftoverDataCleaner) dequeue(ctx context.Context, batch erasureBatch, _ string, _ storewalk.ProgressFunc) error {
+	if err := c.Store.DeleteKeys(ctx, slices.Collect(maps.Keys(batch))); err != nil {
 		return err
 	}
 	for key, w := range batch {
@@ -155,7 +155,7 @@ func (b erasureBatch) times() map[string]int64 {
 }
 
 // dropInvitations removes the invitations that the erased customers had redeemed.
-func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
+func (c *LeftoverDataCleaner) dropInvitations(ctx context.Context, batch erasureBatch, after string, step storewalk.ProgressFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
@@ -181,7 +181,7 @@ func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after
 }
 
 // dropJobs removes the jobs that name an erased customer or their folders. It keeps the jobs of a customer who has joined again.
-func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
+func (c *LeftoverDataCleaner) dropJobs(ctx context.Context, batch erasureBatch, after string, step storewalk.ProgressFunc) error {
 	erased := batch.times()
 	visit := func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		var keys []string
@@ -196,7 +196,7 @@ func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string
 		if err != nil {
 			return err
 		}
-		return c.Store.DeleteAll(ctx, keys)
+		return c.Store.DeleteKeys(ctx, keys)
 	}
 	return storewalk.NewPrefixStage(c.Store, rows.PrefixJob, visit)(ctx, after, step)
 }
@@ -215,7 +215,7 @@ func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	return false
 }
 
-func (c *Cleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
+func (c *LeftoverDataCleaner) wipe(ctx context.Context, _ erasureBatch, _ string, _ storewalk.ProgressFunc) error {
 	if c.Wiper == nil {
 		return nil
 	}

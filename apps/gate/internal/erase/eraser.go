@@ -27,7 +27,7 @@ type Eraser struct {
 	Deleter  *files.Deleter
 	Orphans  *files.OrphanFinder
 	Upstream files.UpstreamFolders
-	Cleanup  *Cleanup
+	Cleanup  *LeftoverDataCleaner
 	Now      func() time.Time
 }
 
@@ -137,7 +137,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanFo
 
 	if scanForOrphans && !hadData {
 		origin := files.StorageOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
-		orphans, err := er.Orphans.Find(ctx, origin.Matches)
+		orphans, err := er.Orphans.Find(ctx, origin.OwnsBlob)
 		if errors.Is(err, errors.ErrUnsupported) { // orphans cannot be found at an upstream that cannot be listed
 			return false, nil
 		}
@@ -148,7 +148,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanFo
 	}
 
 	return hadData, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
-		Enqueue(t, rows.PrefixErasedFiles, QueuedErasure{Customer: rows.PassportAlias(passport)}, er.Now())
+		QueueErasureCleanup(t, rows.PrefixErasedFiles, QueuedErasure{Customer: rows.PassportAlias(passport)}, er.Now())
 		return nil
 	})
 }
@@ -157,7 +157,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanFo
 // deleted by jobs, which a gate suspends while it may be running on a copy of its database. Upstream files need no job, because
 // the provider's request deletes them directly.
 func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
-	return er.Deleter.ForOperatorRequest().CheckAllowed(ctx)
+	return er.Deleter.ForOperatorRequest().CheckDeletionAllowed(ctx)
 }
 
 // CleanFiles deletes the orphans of all erased customers now.
@@ -170,7 +170,7 @@ func (er *Eraser) DeleteResidualRows(ctx context.Context) error {
 	return er.Cleanup.DrainQueue(ctx, rows.PrefixErasedRows)
 }
 
-// Resume finishes an erasure that failed or returned grants.ErrUndecided. It is the handler for rows.JobErase.
-func (er *Eraser) Resume(ctx context.Context, passport registry.ID) error {
+// ResumeErasure finishes an erasure that failed or returned grants.ErrUndecided. It is the handler for rows.JobErase.
+func (er *Eraser) ResumeErasure(ctx context.Context, passport registry.ID) error {
 	return er.removeData(ctx, er.Deleter, passport)
 }

@@ -73,8 +73,8 @@ type QueuedErasure struct {
 // FailClosed zeroes a row that cannot be decoded, so that it matches no customer.
 func (w *QueuedErasure) FailClosed() { *w = QueuedErasure{} }
 
-// Enqueue adds an erasure to the cleanup queue with the given key prefix.
-func Enqueue(t *rows.Txn, queuePrefix string, erasure QueuedErasure, now time.Time) {
+// QueueErasureCleanup adds an erasure to the cleanup queue with the given key prefix.
+func QueueErasureCleanup(t *rows.Txn, queuePrefix string, erasure QueuedErasure, now time.Time) {
 	var storeRow rows.StoreInfo
 	t.Get(rows.KeyGate, &storeRow)
 	erasure.Time = now.Unix()
@@ -107,7 +107,7 @@ func (e erasure) dropFiles(ctx context.Context) error {
 
 func (e erasure) dropFilesBatch(t *rows.Txn) (done bool) {
 	for _, p := range t.FoldersOf(e.holder) {
-		if t.DeleteBatch(rows.PrefixDamage+rows.PrefixFile+p.Path+"/") || !e.trash.PurgeFileBatch(t, p) {
+		if t.DeletePageWithPrefix(rows.PrefixDamage+rows.PrefixFile+p.Path+"/") || !e.trash.PurgeFileBatch(t, p) {
 			return false
 		}
 	}
@@ -122,7 +122,7 @@ func (e erasure) dropTrashBatch(t *rows.Txn) bool {
 			e.trash.ReleaseFileStorage(t, e.holder, d.Value.File)
 		}
 	}
-	return t.DeleteBatch(prefix) || t.DeleteBatch(rows.PrefixDamage+prefix)
+	return t.DeletePageWithPrefix(prefix) || t.DeletePageWithPrefix(rows.PrefixDamage+prefix)
 }
 
 func (e erasure) update(ctx context.Context, fn func(*rows.Txn)) error {
@@ -144,20 +144,20 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 		p := ownFolders[0]
 
 		// First delete the damage rows of the folder's files. When no such row is left, delete the folder itself.
-		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
+		if !t.DeletePageWithPrefix(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
 			e.trash.PurgeFolderBatch(t, p)
 		}
 		rewindIntegrityCheck(t, rows.PrefixFile+p.Path+"/")
 		return true
 	}
 
-	if e.dropTrashBatch(t) || t.DeleteBatch(rows.PrefixHolderFolder+holderKey) {
+	if e.dropTrashBatch(t) || t.DeletePageWithPrefix(rows.PrefixHolderFolder+holderKey) {
 		return true
 	}
 	if isCompany(t, e.holder) {
 		return false
 	}
-	return t.DeleteBatch(rows.PrefixReceipt + holderKey)
+	return t.DeletePageWithPrefix(rows.PrefixReceipt + holderKey)
 }
 
 // isCompany reports whether id is a company. A provider can make a company a customer by mistake, and then erase that customer.
@@ -184,12 +184,12 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	t.Get(rows.PrefixGrant+key, &row)
 	t.Get(rows.PrefixGrantTexts+key, &signed)
 
-	if row.IsLive() {
+	if row.IsActiveOrPaused() {
 		journal.ApplyGrantEnding(t, journal.GrantEnding{Grant: name}, &row)
 		t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, key) // signs the receipt of the revocation
 	}
 
-	t.DeleteBatch(rows.PrefixGrant + key + "/") // the access counts
+	t.DeletePageWithPrefix(rows.PrefixGrant + key + "/") // the access counts
 	row.Content = grant.Content{Grantee: row.Content.Grantee, Exp: row.Content.Exp}
 	row.Appended = rows.Usage{}
 	row.Deposit.Key = ""
@@ -207,8 +207,8 @@ func (e erasure) dropAccount(t *rows.Txn) {
 
 	waiting := QueuedErasure{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).JournalAlias(e.holder),
 		Replayed: e.replayed}
-	Enqueue(t, rows.PrefixErasedRows, waiting, e.now())
-	Enqueue(t, rows.PrefixErasedFiles, waiting, e.now())
+	QueueErasureCleanup(t, rows.PrefixErasedRows, waiting, e.now())
+	QueueErasureCleanup(t, rows.PrefixErasedFiles, waiting, e.now())
 
 	for _, remains := range t.LeftoverFoldersOf(e.holder) {
 		if remains.Value == rows.LeftByMove { // by now the folder is deleted, or tracked by a claim
@@ -224,7 +224,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	}
 
 	t.Lock(rows.PrefixUsage)
-	t.DeleteBatch(rows.PrefixUsage + holderKey + "/")
+	t.DeletePageWithPrefix(rows.PrefixUsage + holderKey + "/")
 	if !isCompany(t, e.holder) {
 		t.Delete(rows.PrefixReceipt + holderKey + "~") // the time of the last receipt
 	}

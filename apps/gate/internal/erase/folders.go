@@ -47,9 +47,9 @@ func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p ro
 
 	var keep bool
 	err := er.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		folder := t.UpstreamFolder(p.Path)
+		folder := t.UpstreamFolderName(p.Path)
 		c := t.ClaimOnFolder(p.Holder, folder)
-		createdForHolder := files.StorageOwner{Provider: er.Provider.ID, Customer: c.Customer}.Matches(path.Base(folder))
+		createdForHolder := files.StorageOwner{Provider: er.Provider.ID, Customer: c.Customer}.OwnsBlob(path.Base(folder))
 		_, hasRival := t.ConflictingClaim(p.Holder, folder)
 		keep = hasRival || !createdForHolder && files.IsFolderOwnerUncertain(t, c, p.Created)
 

@@ -13,7 +13,7 @@ import (
 // This file holds the stages of Cleanup that scan the file storage.
 
 // origins returns a set that matches the blob and folder names generated for the batch's customers.
-func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.StorageOwnerSet, error) {
+func (c *LeftoverDataCleaner) origins(ctx context.Context, batch erasureBatch) (files.StorageOwnerSet, error) {
 	var storeRow rows.StoreInfo
 	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)
 
@@ -37,14 +37,14 @@ func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.Storag
 }
 
 // findOrphans lists the file storage, and stores each name that may belong to an erased customer under rows.PrefixSuspect.
-func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
+func (c *LeftoverDataCleaner) findOrphans(ctx context.Context, batch erasureBatch, after string, step storewalk.ProgressFunc) error {
 	erased, err := c.origins(ctx, batch)
 	if err != nil || erased.Empty() {
 		return err
 	}
 
 	err = c.Orphans.List(ctx, after, func(name, position string) error {
-		if erased.Matches(path.Base(name)) {
+		if erased.AnyOwnsBlob(path.Base(name)) {
 			err := c.Store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
 			if err != nil {
 				return err
@@ -60,7 +60,7 @@ func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after str
 
 // deleteOrphans deletes each candidate from findOrphans, unless a row refers to it. That check is needed because the name of
 // another customer's file can match by chance.
-func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
+func (c *LeftoverDataCleaner) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.ProgressFunc) error {
 	var names, keys []string
 	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.RawValue) error {
 		names = append(names, name)
@@ -83,5 +83,5 @@ func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _
 			return err
 		}
 	}
-	return c.Store.DeleteAll(ctx, keys)
+	return c.Store.DeleteKeys(ctx, keys)
 }

@@ -105,8 +105,8 @@ func writeListing(w http.ResponseWriter, l vault.Listing) error {
 	return err
 }
 
-// ErrorForStatus converts an HTTP error status from a backend into the error for the client.
-func ErrorForStatus(status int) error {
+// ErrorForBackendStatus converts an HTTP error status from a backend into the error for the client.
+func ErrorForBackendStatus(status int) error {
 	reason := vault.ReasonOf(status)
 	if status/100 == 4 {
 		reason = cmp.Or(reason, vault.Invalid)

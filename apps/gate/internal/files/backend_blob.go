@@ -75,7 +75,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileL
 		return err
 	}
 
-	err = s.Serve(w, r, at, f)
+	err = s.ServeFile(w, r, at, f)
 	why, damaged := errors.AsType[damage.Kind](err)
 	switch {
 	case !damaged:
@@ -87,8 +87,8 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileL
 		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
 }
 
-// Serve sends a file. If the error is a damage.Kind, it has not written to w.
-func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.FileLocation, f rows.File) error {
+// ServeFile sends a file. If the error is a damage.Kind, it has not written to w.
+func (s *BlobBackend) ServeFile(w http.ResponseWriter, r *http.Request, at rows.FileLocation, f rows.File) error {
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxSizeVerifiedBeforeSend {
 		var m damage.Row
@@ -141,7 +141,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuer
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
 			}
-			batch := storage.Scan[rows.File](&t.Txn, rows.PrefixFile+at.RelativeURLPath(), after, end, min(64, maxItems-len(l.Items)))
+			batch := storage.ScanRows[rows.File](&t.Txn, rows.PrefixFile+at.RelativeURLPath(), after, end, min(64, maxItems-len(l.Items)))
 			if len(batch) == 0 {
 				return nil
 			}
@@ -266,7 +266,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 		if err != nil {
 			return err
 		}
-		f.Blob = StorageOwnerFor(t, s.Provider, at.Holder).NewName()
+		f.Blob = StorageOwnerFor(t, s.Provider, at.Holder).NewBlobName()
 		cleanupJob = t.ScheduleJob(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.LimitSize(room, errOverQuota)
@@ -289,7 +289,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
 	f.Size = body.BytesReceived()
 	f.Modified = s.Now().Unix()
-	f.SHA256 = body.Sum()
+	f.SHA256 = body.SHA256()
 	err = s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		if s.Now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
@@ -319,7 +319,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
-		return q.CheckGrowth(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
+		return q.CheckRoomFor(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
 		body.Fail(err)
@@ -351,7 +351,7 @@ func (s *BlobBackend) admit(t *rows.Txn, at rows.FileLocation, f rows.File, chec
 
 	// Live files may use up to the quota, and live files plus trash (Held) up to twice the quota.
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
-	return room, q.CheckGrowth(t, a, rows.Usage{Files: 1, Bytes: f.Size})
+	return room, q.CheckRoomFor(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
 
 func (s *BlobBackend) delete(ctx context.Context, at rows.FileLocation, check func(old *rows.File) error) error {

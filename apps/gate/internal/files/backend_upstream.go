@@ -35,7 +35,7 @@ const (
 // assigned the customer an existing upstream folder with a name like anna@example.org, which is not a valid path.
 func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.FileLocation) (_ rows.FileLocation, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPathPrefix) {
-		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.UpstreamFolder(at.Path) })
+		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(at.Path) })
 	}
 	return at, err
 }
@@ -243,7 +243,7 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 	f, created, err := p.Vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
 		p.RecordFolderExistence(ctx, at, ExpectFolder)
-		recordRevision(context.WithoutCancel(ctx), p.Store, at, replaced, f, body.Sum())
+		recordRevision(context.WithoutCancel(ctx), p.Store, at, replaced, f, body.SHA256())
 	}
 	return f, created, wrapUpstreamError(err)
 }
@@ -296,7 +296,7 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 	}
 
 	// Forget the folder first, so that the verify method does not mistake the folder's absence for a lost disk.
-	err = p.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + path})
+	err = p.Store.DeleteKeys(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err
 	}

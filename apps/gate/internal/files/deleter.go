@@ -30,9 +30,9 @@ func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *
 	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: up, backend: backend}
 }
 
-// CheckAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that would be
+// CheckDeletionAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that would be
 // refused.
-func (d *Deleter) CheckAllowed(ctx context.Context) error { return d.mayDelete(ctx) }
+func (d *Deleter) CheckDeletionAllowed(ctx context.Context) error { return d.mayDelete(ctx) }
 
 // UsesUpstream reports whether the files are at an upstream, and not in blobs.
 func (d *Deleter) UsesUpstream() bool { return d.blobs == nil }
@@ -50,7 +50,7 @@ func (d *Deleter) ForOperatorRequest() *Deleter {
 // ifAllowed calls the deletion function if the gate may delete, and otherwise returns ErrDeletionOnHold. If the permission check
 // itself fails, its error is returned unchanged.
 func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
-	err := d.CheckAllowed(ctx)
+	err := d.CheckDeletionAllowed(ctx)
 	if ownership.IsDeletionBlocked(err) {
 		return fmt.Errorf("%w: %w", ErrDeletionOnHold, err)
 	}
@@ -92,9 +92,9 @@ func (d *Deleter) DeleteFolder(ctx context.Context, folder rows.Folder) error {
 	return err
 }
 
-// CheckEmpty reports whether a folder has no files. At an upstream, the gate must be allowed to delete, because listing the
+// IsFolderEmpty reports whether a folder has no files. At an upstream, the gate must be allowed to delete, because listing the
 // folder also deletes old scratch files.
-func (d *Deleter) CheckEmpty(ctx context.Context, folder rows.Folder) (empty bool, _ error) {
+func (d *Deleter) IsFolderEmpty(ctx context.Context, folder rows.Folder) (empty bool, _ error) {
 	if !d.UsesUpstream() {
 		return d.backend.isEmpty(ctx, folder)
 	}

@@ -52,7 +52,7 @@ func TestDeleterRechecksPermissionBeforeEachBlob(t *testing.T) {
 func TestDeleterDoesNotContactUpstreamIfDeletionIsForbidden(t *testing.T) {
 	d := NewDeleter(func(context.Context) error { return errCopy }, nil, nil, nil)
 
-	_, listErr := d.CheckEmpty(t.Context(), rows.Folder{Path: "s/a"})
+	_, listErr := d.IsFolderEmpty(t.Context(), rows.Folder{Path: "s/a"})
 	for method, err := range map[string]error{
 		"CheckEmpty":   listErr,
 		"DeleteFolder": d.DeleteFolder(t.Context(), rows.Folder{Path: "s/a"}),
@@ -63,7 +63,7 @@ func TestDeleterDoesNotContactUpstreamIfDeletionIsForbidden(t *testing.T) {
 		}
 	}
 
-	if err := d.ForOperatorRequest().CheckAllowed(t.Context()); err != nil {
+	if err := d.ForOperatorRequest().CheckDeletionAllowed(t.Context()); err != nil {
 		t.Errorf("the operator's erase is held back: %v", err)
 	}
 }

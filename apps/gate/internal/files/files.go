@@ -31,8 +31,8 @@ type Service struct {
 // AppendLimits bound what a company may add under one grant.
 type AppendLimits struct{ Files, Bytes int64 }
 
-// Locate returns the file or subfolder that filePath names in one of the holder's own folders.
-func (fs *Service) Locate(ctx context.Context, holder registry.ID, filePath string) (location rows.FileLocation, _ error) {
+// LocateFile returns the file or subfolder that filePath names in one of the holder's own folders.
+func (fs *Service) LocateFile(ctx context.Context, holder registry.ID, filePath string) (location rows.FileLocation, _ error) {
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
 		for path := range rows.PathPrefixes(filePath) {
 			if _, ok := t.FolderOf(holder, path); ok {
@@ -45,9 +45,9 @@ func (fs *Service) Locate(ctx context.Context, holder registry.ID, filePath stri
 	return location, err
 }
 
-// Append stores a company's upload as a new file, and generates a file name if none is given. The grant is checked again in the
+// AppendFile stores a company's upload as a new file, and generates a file name if none is given. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *Service) Append(ctx context.Context, access *grants.Access, fileName string,
+func (fs *Service) AppendFile(ctx context.Context, access *grants.Access, fileName string,
 	body *uploads.Upload) (at rows.FileLocation, receipt string, _ error) {
 	limits := fs.Limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
@@ -90,7 +90,7 @@ func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 	var presigned *grant.Receipt
 	var signErr error
 	prepare := func() {
-		content.S256 = body.Digest()
+		content.S256 = body.ReceiptDigest()
 		presigned, signErr = fs.Access.PresignReceipt(a, content)
 	}
 
@@ -112,7 +112,7 @@ func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 			receipt, signErr = fs.Access.RecordAccess(t, a, content)
 		}
 		if errors.Is(signErr, jws.ErrExternalSigner) {
-			return grants.ErrCannotSign // a *grant.Error makes the backend remove the file
+			return grants.ErrCannotSignReceipt // a *grant.Error makes the backend remove the file
 		}
 		return signErr
 	}

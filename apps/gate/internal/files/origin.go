@@ -41,11 +41,11 @@ func StorageOwnerFor(t *rows.Txn, provider, holder registry.ID) StorageOwner {
 	return StorageOwner{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).JournalAlias(holder)}
 }
 
-// NewName returns a new random name that encodes this owner. All fields of o must be set.
-func (o StorageOwner) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
+// NewBlobName returns a new random name that encodes this owner. All fields of o must be set.
+func (o StorageOwner) NewBlobName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
-// Matches reports whether a name encodes this owner.
-func (o StorageOwner) Matches(blobName string) bool {
+// OwnsBlob reports whether a name encodes this owner.
+func (o StorageOwner) OwnsBlob(blobName string) bool {
 	return storage.CheckBlobName(blobName) == nil && strings.HasPrefix(blobName, o.extend(blobName[:randomChars]))
 }
 
@@ -83,10 +83,10 @@ func (s StorageOwnerSet) Add(customerAlias, period string) {
 	s.periods[customerAlias] = append(s.periods[customerAlias], period)
 }
 
-// Matches reports whether a name encodes one of the owners. Each name has its own salt, so every call computes one hash per
+// AnyOwnsBlob reports whether a name encodes one of the owners. Each name has its own salt, so every call computes one hash per
 // customer. That loop is hot, so it avoids allocations.
-func (s StorageOwnerSet) Matches(blobName string) bool {
-	if !(StorageOwner{Provider: s.provider}).Matches(blobName) {
+func (s StorageOwnerSet) AnyOwnsBlob(blobName string) bool {
+	if !(StorageOwner{Provider: s.provider}).OwnsBlob(blobName) {
 		return false
 	}
 
@@ -103,7 +103,7 @@ func (s StorageOwnerSet) Matches(blobName string) bool {
 		}
 
 		for _, period := range periods {
-			if (StorageOwner{s.provider, customer, period}).Matches(blobName) {
+			if (StorageOwner{s.provider, customer, period}).OwnsBlob(blobName) {
 				return true
 			}
 		}

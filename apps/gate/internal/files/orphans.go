@@ -139,7 +139,7 @@ func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (orphans [
 	}
 
 	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
-		orphans = append(orphans, Orphan{name, StorageOwner{Provider: o.Provider}.Matches(path.Base(name))})
+		orphans = append(orphans, Orphan{name, StorageOwner{Provider: o.Provider}.OwnsBlob(path.Base(name))})
 	}
 	return orphans, nil
 }
@@ -160,7 +160,7 @@ func (o *OrphanFinder) FindByPassport(ctx context.Context, passport registry.ID)
 
 // ofPassport returns the orphans whose names match the passport's StorageOwner, plus any unused folders reserved for that passport.
 func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	found, err := o.Find(ctx, StorageOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
+	found, err := o.Find(ctx, StorageOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.OwnsBlob)
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (folders []strin
 				var p rows.Folder
 				after = e.Key
 				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixStrandFolder+e.Key, &p) && p.Deleted == "" {
-					folders = append(folders, t.UpstreamFolder(e.Key))
+					folders = append(folders, t.UpstreamFolderName(e.Key))
 				}
 			}
 		}
@@ -104,7 +104,7 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
 		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.FileLossAcceptedAt()
-		folder = t.UpstreamFolder(at.Path)
+		folder = t.UpstreamFolderName(at.Path)
 		return nil
 	})
 	if err != nil || known == expectedToExist {

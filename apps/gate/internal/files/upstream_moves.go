@@ -14,7 +14,7 @@ import (
 
 // RemoveCopiedFiles deletes the named files, which a move has copied to another vault, from a folder at the upstream.
 func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folder, fileNames []string) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(moved.Path) })
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(moved.Path) })
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folde
 	}
 
 	// The folder may vanish with its last file, and the verify method must not mistake that for a lost disk.
-	if err := u.Store.DeleteAll(ctx, []string{rows.PrefixFolderSeen + moved.Path}); err != nil {
+	if err := u.Store.DeleteKeys(ctx, []string{rows.PrefixFolderSeen + moved.Path}); err != nil {
 		return err
 	}
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
@@ -37,7 +37,7 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folde
 // CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error only if the
 // wallet claims to have copied everything and the folder is not yet deleted. In all other cases they are just logged.
 func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, moved rows.Folder, copied vault.Copied) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(moved.Path) })
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(moved.Path) })
 	if err != nil {
 		return err
 	}

@@ -123,7 +123,7 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 func (u UpstreamFolders) testResult(ctx context.Context, path string) error {
 	r := testRequest{result: make(chan error, 1)}
 	if path != "" {
-		folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(path) })
+		folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(path) })
 		if err != nil {
 			return err
 		}

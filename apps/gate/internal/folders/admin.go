@@ -55,8 +55,8 @@ type Filter struct {
 	Gone bool
 }
 
-// Each calls fn for each folder that the filter selects, ordered by passport.
-func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
+// EachFolder calls fn for each folder that the filter selects, ordered by passport.
+func (ps *Service) EachFolder(ctx context.Context, filter Filter, fn func(Info) error) error {
 	prefix := rows.PrefixHolderFolder
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
@@ -73,7 +73,7 @@ func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error)
 			if t.Get(rows.PrefixStrandFolder+path, &p) {
 				a = t.Account(p.Holder)
 			}
-			if mapped := t.UpstreamFolder(path); mapped != path {
+			if mapped := t.UpstreamFolderName(path); mapped != path {
 				folder = mapped
 			}
 			return nil
@@ -87,7 +87,7 @@ func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error)
 			if holder.Unproved != nil {
 				unproved = holder.Unproved
 			}
-			if !holder.IsGone() {
+			if !holder.IsAbsentOrClosed() {
 				return nil
 			}
 		}
@@ -117,14 +117,14 @@ func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.
 		return err
 	}
 
-	holder := ps.Lookups.GetFresh(ctx, passport)
+	holder := ps.Lookups.LookUpFresh(ctx, passport)
 	switch err := lookups.RequireProved(holder.Party); {
 	case err != nil:
 		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
 			ps.Lookups.AddFailureCause(passport, err))
 	case holder.Closed:
 		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", passport)
-	case holder.IsGone():
+	case holder.IsAbsentOrClosed():
 		return grant.Errorf(vault.NotFound, "no folder was assigned, because the registry has no passport %s: check its spelling", passport)
 	case holder.Record.Kind != registry.Passport:
 		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", passport)
@@ -134,7 +134,7 @@ func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.
 
 // hasFolder reports whether a passport has exactly this folder, or a claim on it. A folder that 0.21.0 assigned has no claim.
 func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
-	matches := func(p rows.Folder) bool { return p.Deleted == "" && t.UpstreamFolder(p.Path) == folder }
+	matches := func(p rows.Folder) bool { return p.Deleted == "" && t.UpstreamFolderName(p.Path) == folder }
 	return t.ClaimOnFolder(passport, folder).IsHeld() || slices.ContainsFunc(t.FoldersOf(passport), matches)
 }
 
@@ -143,7 +143,7 @@ const orUnassign = `, or undo a mistaken assignment with "dcann gate place remov
 // Assign gives a passport a folder at a location that the provider chooses. It is idempotent.
 func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, folder string) (Assignment, error) {
 	folder = strings.Trim(folder, "/")
-	if err := cmp.Or(CheckID(strandID), checkFolder(folder)); err != nil {
+	if err := cmp.Or(ValidateStrandID(strandID), checkFolder(folder)); err != nil {
 		return Assignment{}, err
 	}
 
@@ -162,9 +162,9 @@ func (ps *Service) assign(t *rows.Txn, passport registry.ID, id, folder string) 
 		if p.ID != id || p.Deleted != "" {
 			continue
 		}
-		if t.UpstreamFolder(p.Path) != folder {
+		if t.UpstreamFolderName(p.Path) != folder {
 			return "", grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
-				"choose another id"+orUnassign, id, t.UpstreamFolder(p.Path))
+				"choose another id"+orUnassign, id, t.UpstreamFolderName(p.Path))
 		}
 		if files.IsFolderOwnerUncertain(t, t.ClaimOnFolder(passport, folder), p.Created) {
 			return p.Path, ps.claim(t, passport, folder)
@@ -293,7 +293,7 @@ func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 
 	err = ps.Store.View(ctx, func(t *rows.Txn) error {
 		if t.HasLeftoverFilesFromMove(p) {
-			return errLeftovers(t.UpstreamFolder(p.Path))
+			return errLeftovers(t.UpstreamFolderName(p.Path))
 		}
 		return nil
 	})
@@ -319,7 +319,7 @@ func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 				return grant.Errorf(vault.Conflict, "the folder has changed meanwhile: run the command again")
 			}
 
-			journal.ReleaseFolderClaim(t, p.Holder, t.UpstreamFolder(p.Path), ps.Now())
+			journal.ReleaseFolderClaim(t, p.Holder, t.UpstreamFolderName(p.Path), ps.Now())
 			done = ps.Trash.PurgeFolderBatch(t, current)
 			if done {
 				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)

@@ -43,8 +43,8 @@ type Service struct {
 	Limits      accounts.Limits
 }
 
-// CheckID validates a folder's ID, which is also the ID of its strand.
-func CheckID(id string) error {
+// ValidateStrandID validates a folder's ID, which is also the ID of its strand.
+func ValidateStrandID(id string) error {
 	if !registry.ValidLabel(id) {
 		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
 	}
@@ -79,7 +79,7 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, s
 		// The folder will be at the upstream. Encode the customer in its name, so that erasing the customer finds the folder even
 		// if the store loses this row.
 		if ps.Moves.Upstream {
-			p.Path = rows.GeneratedPathPrefix + "/" + files.StorageOwnerFor(t, ps.Provider.ID, holder.ID).NewName()
+			p.Path = rows.GeneratedPathPrefix + "/" + files.StorageOwnerFor(t, ps.Provider.ID, holder.ID).NewBlobName()
 		}
 		a := t.Account(holder.ID)
 		if err := ps.Invitations.AdmitCustomer(t, holder.ID, a, r.Invitation); err != nil {
@@ -111,7 +111,7 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	if a.Erasing {
 		return rows.ErrCustomerBlocked
 	}
-	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).CheckGrowth(t, a, p.Usage); err != nil {
+	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).CheckRoomFor(t, a, p.Usage); err != nil {
 		return err
 	}
 
@@ -207,7 +207,7 @@ func (ps *Service) SubmitAcceptance(ctx context.Context, path string) error {
 	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	return ps.Acceptor.accept(ctx, ps.Lookups.GetFresh(ctx, p.Holder), &p)
+	return ps.Acceptor.accept(ctx, ps.Lookups.LookUpFresh(ctx, p.Holder), &p)
 }
 
 // Delete deletes a holder's folder. It succeeds even if the holder has no such folder, and so reveals nothing about other
@@ -218,7 +218,7 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, pat
 	var keepFolder bool
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
 		if t.Get(rows.PrefixStrandFolder+path, &p) && p.Deleted != "" {
-			_, hasNewOwner := t.ConflictingClaim(p.Holder, t.UpstreamFolder(p.Path))
+			_, hasNewOwner := t.ConflictingClaim(p.Holder, t.UpstreamFolderName(p.Path))
 			keepFolder = hasNewOwner || t.HasLeftoverFilesFromMove(p)
 		}
 		return nil
@@ -274,7 +274,7 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 		return false, err
 	}
 
-	endGrants := ps.Grants.RevokeAll
+	endGrants := ps.Grants.RevokeGrantsOnFolder
 	if by == journal.DeletedByProvider {
 		endGrants = ps.Grants.EndGrantsBeforeFolderRemoval
 	}
@@ -292,11 +292,11 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 			ps.Trash.DeleteFolder(t, current, by)
 		} else if p.Deleted != "" && by == journal.DeletedByMove && !a.Erasing {
 			// An earlier deletion of the folder may have failed at the upstream.
-			t.RecordLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
+			t.RecordLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path), rows.LeftByMove)
 		}
 
 		if done && by == journal.DeletedByMove && t.HasLeftoverFilesFromMove(p) {
-			journal.RecordFolderClaim(t, t.ClaimOnFolder(p.Holder, t.UpstreamFolder(p.Path)), rows.ClaimLeftovers, ps.Now())
+			journal.RecordFolderClaim(t, t.ClaimOnFolder(p.Holder, t.UpstreamFolderName(p.Path)), rows.ClaimLeftovers, ps.Now())
 		}
 		if by == journal.DeletedByProvider {
 			trash.MarkCustomerRemoved(t, p.Holder)
@@ -314,7 +314,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 		return err
 	}
 
-	if empty, err := ps.Deleter.CheckEmpty(ctx, p); p.Used || !empty || err != nil {
+	if empty, err := ps.Deleter.IsFolderEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
 	if len(p.Strands) > 0 { // the record may list its strand by now

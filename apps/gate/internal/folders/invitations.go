@@ -196,9 +196,9 @@ func (c classNames) find(typed string) (string, error) {
 	return name, err
 }
 
-func (ps *Service) normaliseFolder(typed accounts.Folder, classes classNames) (accounts.Folder, error) {
-	f := accounts.Folder{Path: strings.Trim(typed.Path, "/"), Strand: cmp.Or(typed.Strand, "files")}
-	if err := cmp.Or(checkFolder(f.Path), CheckID(f.Strand)); err != nil {
+func (ps *Service) normaliseFolder(typed accounts.InvitedFolder, classes classNames) (accounts.InvitedFolder, error) {
+	f := accounts.InvitedFolder{Path: strings.Trim(typed.Path, "/"), Strand: cmp.Or(typed.Strand, "files")}
+	if err := cmp.Or(checkFolder(f.Path), ValidateStrandID(f.Strand)); err != nil {
 		return f, err
 	}
 	if len(typed.Class) == 0 {
@@ -242,9 +242,9 @@ func findMissing(ctx context.Context, finder *upstream.ExistenceCache, r *checke
 	return nil
 }
 
-// Redeem atomically gives a holder all the folders of an invitation. If the same holder repeats the call, it returns the
+// RedeemInvitation atomically gives a holder all the folders of an invitation. If the same holder repeats the call, it returns the
 // invitation's folders that the holder still has.
-func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
+func (ps *Service) RedeemInvitation(ctx context.Context, holder *lookups.ResolvedRecord, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return redeemed, err
 	}
@@ -280,7 +280,7 @@ func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r
 
 // assignInvited assigns an invitation's folders to the holder. Each folder gets a new ID, which is neither in the "taken" list
 // nor used by another of the holder's folders.
-func (ps *Service) assignInvited(t *rows.Txn, holder *lookups.ResolvedRecord, folders []accounts.Folder, taken []string) error {
+func (ps *Service) assignInvited(t *rows.Txn, holder *lookups.ResolvedRecord, folders []accounts.InvitedFolder, taken []string) error {
 	a := t.Account(holder.ID)
 	holder.CopyKeysTo(&a)
 	t.PutAccount(holder.ID, a)
@@ -307,7 +307,7 @@ func (ps *Service) assignInvited(t *rows.Txn, holder *lookups.ResolvedRecord, fo
 }
 
 // invitedFolders returns those of an invitation's folders that the holder currently has.
-func invitedFolders(t *rows.Txn, holder registry.ID, folders []accounts.Folder) (all []vault.InvitedPlace) {
+func invitedFolders(t *rows.Txn, holder registry.ID, folders []accounts.InvitedFolder) (all []vault.InvitedPlace) {
 	for _, folder := range folders {
 		path := folder.Path
 		t.Get(rows.PrefixFolderPath+folder.Path, &path) // maps an upstream location to its path

@@ -109,7 +109,7 @@ func (ms *MoveService) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) er
 	}
 
 	growth := rows.Usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	err := accounts.QuotaOf(t, ms.Limits, p.Holder, ms.Now()).CheckGrowth(t, t.Account(p.Holder), growth)
+	err := accounts.QuotaOf(t, ms.Limits, p.Holder, ms.Now()).CheckRoomFor(t, t.Account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
 		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}

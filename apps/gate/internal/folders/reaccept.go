@@ -125,14 +125,14 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	}
 
 	holder := *r.Lookups.ResolveForBackgroundScan(ctx, p.Holder)
-	if err := lookups.RequireProved(holder.Party); err != nil || holder.IsGone() {
+	if err := lookups.RequireProved(holder.Party); err != nil || holder.IsAbsentOrClosed() {
 		return err
 	}
 
 	// A registry in another country does not know the provider's keys, so only a lookup in both countries shows which acceptances
 	// are void.
 	if holder.Home != r.Provider.ID.Country() {
-		both, err := r.Lookups.FindWithProviders(ctx, p.Holder)
+		both, err := r.Lookups.LookUpPassportAndProviders(ctx, p.Holder)
 		if err != nil {
 			return err
 		}

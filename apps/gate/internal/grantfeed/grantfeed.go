@@ -87,7 +87,7 @@ func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n 
 		t.Delete(list + "/" + row.Cursor)
 	}
 
-	row = rows.GrantChangeCount{Count: row.Count + n, Cursor: t.NextCursor(list, nf.Now())}
+	row = rows.GrantChangeCount{Count: row.Count + n, Cursor: t.AllocateListKey(list, nf.Now())}
 	t.Put(rows.PrefixChangeCount+string(name), row)
 	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
 	t.QueueNotification(company)
@@ -121,7 +121,7 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rew
 	changed := rows.PrefixGrantFeed + string(company)
 	read := func(t *rows.Txn) error {
 		cursor := after
-		restored := strconv.FormatInt(nf.Guard.LastRestoreTime(), 10)
+		restored := strconv.FormatInt(nf.Guard.LastRestoreUnix(), 10)
 		var newest int64
 		t.Get(changed+"~", &newest) // this row holds the time of the list's last entry
 

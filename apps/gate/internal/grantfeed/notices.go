@@ -71,9 +71,9 @@ func (n *Notifier) Close() {
 	(&http.Client{Transport: n.local}).CloseIdleConnections()
 }
 
-// Deliver sends a notice to a company, and retries with exponential backoff for a day. A signal on newEvents restarts the one-day
+// DeliverNotice sends a notice to a company, and retries with exponential backoff for a day. A signal on newEvents restarts the one-day
 // limit and triggers an early retry. A company that has recovered from an outage thus learns of the next revocation at once.
-func (n *Notifier) Deliver(ctx context.Context, company string, newEvents <-chan struct{}) {
+func (n *Notifier) DeliverNotice(ctx context.Context, company string, newEvents <-chan struct{}) {
 	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
 		select {

@@ -117,7 +117,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 				n := notifierFor("example.com", registry.OrgActive, d)
 				ts := tasks.NewQueue()
 				defer n.Close()
-				go ts.Serve(t.Context(), n.Deliver)
+				go ts.RunTasks(t.Context(), n.DeliverNotice)
 
 				for i, s := range c.steps {
 					d.mu.Lock()

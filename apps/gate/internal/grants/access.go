@@ -99,7 +99,7 @@ func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, tokenKe
 
 	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.PartyIfFresh(maxAge, f.Now)
-	f.Holder = ac.Lookups.GetAtLeastStoredVersion(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
+	f.Holder = ac.Lookups.LookUpNoOlderThanAccount(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
 	if !content.Open() {
 		company := ac.Lookups.Get(ctx, content.Grantee.ID)
 		f.Grantee = ac.Lookups.RefreshIfEpochBelow(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)

@@ -131,7 +131,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 
 	err = check(gs.Lookups.Get)
 	if err != nil && gs.Lookups.AllowLookup(from) { // the wallet may have seen a newer record of the company
-		err = check(gs.Lookups.GetFresh)
+		err = check(gs.Lookups.LookUpFresh)
 	}
 	return f.Deposit, company, err
 }
@@ -256,7 +256,7 @@ func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) boo
 	if !t.Get(rows.PrefixGrant+string(g.Replaces), &old) {
 		return false
 	}
-	return old.IsLive() && g.Succeeds(g.Replaces, &old.Content) == nil
+	return old.IsActiveOrPaused() && g.Succeeds(g.Replaces, &old.Content) == nil
 }
 
 // confirm handles a repeated deposit, and returns the grant's first receipt.
@@ -293,7 +293,7 @@ func (gs *Service) List(t *rows.Txn, holder registry.ID, after string) (page []v
 		t.Get(rows.PrefixGrantTexts+e.Key, &signed)
 
 		d := gs.Guard.EffectiveGrantState(grant.Name(e.Key), &row)
-		if row.IsLive() && gs.Now().Unix() >= row.Content.Exp {
+		if row.IsActiveOrPaused() && gs.Now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}
 

@@ -87,13 +87,13 @@ func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
 	return age >= 0 && age <= maxPresignedAge && presigned.ReceiptContent == c
 }
 
-// ErrCannotSign is returned when a receipt cannot be signed because the provider's hardware security module is down.
-var ErrCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
+// ErrCannotSignReceipt is returned when a receipt cannot be signed because the provider's hardware security module is down.
+var ErrCannotSignReceipt = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
 	RetryAfter: 5 * time.Second}
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store has been restored since the grant's last receipt.
 func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
-	restored := rl.Guard.LastRestoreTime()
+	restored := rl.Guard.LastRestoreUnix()
 	if row.Restored >= restored {
 		return nil
 	}
@@ -124,7 +124,7 @@ func (rl *Receipts) next(name grant.Name, row *rows.Grant, c grant.ReceiptConten
 // listReceipt appends a receipt to a party's list. The caller holds that party's lock.
 func listReceipt(t *rows.Txn, id registry.ID, receipt string, now time.Time) {
 	list := rows.PrefixReceipt + string(id)
-	t.Put(list+"/"+t.NextCursor(list, now), receipt)
+	t.Put(list+"/"+t.AllocateListKey(list, now), receipt)
 }
 
 // ReceiptQuery selects a page of a party's receipts.
@@ -165,7 +165,7 @@ func ReceiptsBefore(t *rows.Txn, party registry.ID, endMicros int64, limit int) 
 
 	for span := time.Second.Microseconds(); endMicros > first && len(found) < limit && t.Err() == nil; {
 		start := max(endMicros-span, first)
-		batch := storage.Scan[string](&t.Txn, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(endMicros)), 2*limit+1)
+		batch := storage.ScanRows[string](&t.Txn, prefix, rows.TimeKey(time.UnixMicro(start-1)), rows.TimeKey(time.UnixMicro(endMicros)), 2*limit+1)
 		if len(batch) > 2*limit {
 			// The scan stopped at its limit, and may have missed the window's newest receipts. Retry with a smaller
 			// window. The retries end, because one microsecond has at most one receipt.

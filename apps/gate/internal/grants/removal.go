@@ -72,8 +72,8 @@ func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder regi
 	return nil
 }
 
-// RevokeAll revokes the live grants that cover the folder at folderPath. It is called when the holder deletes that folder.
-func (gs *Service) RevokeAll(ctx context.Context, holder registry.ID, folderPath string) error {
+// RevokeGrantsOnFolder revokes the live grants that cover the folder at folderPath. It is called when the holder deletes that folder.
+func (gs *Service) RevokeGrantsOnFolder(ctx context.Context, holder registry.ID, folderPath string) error {
 	live, err := liveOn(ctx, gs.Store, holder, folderPath)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func liveOn(ctx context.Context, s rows.Store, holder registry.ID, path string) 
 		if _, err := s.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 			return err
 		}
-		if row.IsLive() && (path == AllFolders || slices.Contains(row.Content.Paths, path)) {
+		if row.IsActiveOrPaused() && (path == AllFolders || slices.Contains(row.Content.Paths, path)) {
 			live = append(live, liveGrant{grant.Name(name), row.Content.Exp})
 		}
 		return nil
@@ -165,7 +165,7 @@ func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name gran
 
 		listsAny := listsStrand(t, record, &row.Content, AllFolders)
 		hasLeft = !listsStrand(t, record, &row.Content, removed)
-		if listsAny || !row.IsLive() {
+		if listsAny || !row.IsActiveOrPaused() {
 			return nil
 		}
 

@@ -62,14 +62,14 @@ func (rt *Pruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue])
 		return row, false, nil
 	}
 	expiredFor := rt.Now().Sub(time.Unix(row.Content.Exp, 0))
-	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.Keep, nil
+	return row, row.Content.Iss != "" && !row.IsActiveOrPaused() && expiredFor >= rt.Keep, nil
 }
 
 // dropOld returns a stage that walks the rows with a prefix, and removes old grants in batches. The function examine decides
 // whether a grant is old.
 func (rt *Pruner) dropOld(prefix string,
 	examine func(context.Context, rows.KeyValue[rows.RawValue]) (rows.Grant, bool, error)) storewalk.Stage {
-	return func(ctx context.Context, done string, step storewalk.StepFunc) error {
+	return func(ctx context.Context, done string, step storewalk.ProgressFunc) error {
 		batch := map[grant.Name]oldGrant{}
 		collect := storewalk.NewPrefixStage(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 			for _, e := range page {
@@ -116,7 +116,7 @@ func (rt *Pruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace fu
 		parties[g.company] = true
 		unlisted = append(unlisted, rows.PrefixHolderGrant+string(g.holder)+"/"+string(name))
 	}
-	if err := rt.Store.DeleteAll(ctx, unlisted); err != nil {
+	if err := rt.Store.DeleteKeys(ctx, unlisted); err != nil {
 		return err
 	}
 
@@ -156,7 +156,7 @@ func (rt *Pruner) dropReceipts(ctx context.Context, id registry.ID, old map[gran
 	}
 
 	slices.Reverse(keys)
-	return rt.Store.DeleteAll(ctx, keys)
+	return rt.Store.DeleteKeys(ctx, keys)
 }
 
 // drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires. Until then, drop
@@ -174,7 +174,7 @@ func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 		return
 	}
 
-	t.DeleteBatch(rows.PrefixGrant + name + "/")
+	t.DeletePageWithPrefix(rows.PrefixGrant + name + "/")
 	for _, prefix := range []string{rows.PrefixGrant, rows.PrefixGrantTexts, rows.PrefixStripped} {
 		t.Delete(prefix + name)
 	}

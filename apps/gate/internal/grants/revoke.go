@@ -36,7 +36,7 @@ func (gs *Service) Revoke(ctx context.Context, requester registry.ID, asHolder b
 		}
 	}
 
-	if row.Ended() {
+	if row.IsRevokedOrReplaced() {
 		if err := gs.commitAgain(ctx, ending.Grant, row.Content.Iss); err != nil {
 			return "", err
 		}
@@ -134,7 +134,7 @@ func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal
 		}
 	}
 
-	wasInForce := !row.Ended()
+	wasInForce := !row.IsRevokedOrReplaced()
 	receipt, err = gs.storeEnding(ctx, actor, ending, row, signed.Ended)
 	if errors.Is(err, errEndedUnsigned) {
 		return "", err
@@ -164,7 +164,7 @@ var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 func (gs *Service) storeEnding(ctx context.Context, actor registry.ID, ending journal.GrantEnding, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit
-	wasInForce := !row.Ended()
+	wasInForce := !row.IsRevokedOrReplaced()
 	if wasInForce {
 		final = ending.ApplyTo(final)
 	}
@@ -179,7 +179,7 @@ func (gs *Service) storeEnding(ctx context.Context, actor registry.ID, ending jo
 			return nil
 		}
 
-		endsNow := !row.Ended()
+		endsNow := !row.IsRevokedOrReplaced()
 		if endsNow {
 			journal.QueueEntryWithNextCounter(t, row.Content.Iss, gs.Now(), journal.Entry{Ending: ending})
 			journal.ApplyGrantEnding(t, ending, &row)
@@ -242,11 +242,11 @@ func (gs *Service) ReissueFinalReceipts(ctx context.Context, heldGrants []vault.
 	}
 }
 
-// Expire marks a grant as expired, which frees its share of the holder's quota.
-func (gs *Service) Expire(ctx context.Context, name grant.Name, holder registry.ID) error {
+// MarkGrantExpired marks a grant as expired, which frees its share of the holder's quota.
+func (gs *Service) MarkGrantExpired(ctx context.Context, name grant.Name, holder registry.ID) error {
 	return gs.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var row rows.Grant
-		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsLive() {
+		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsActiveOrPaused() {
 			journal.RemoveGrantFromQuotaAndIndexes(t, name, &row)
 			row.Deposit.Stopped = grant.Expired
 			t.Put(rows.PrefixGrant+string(name), row)

@@ -108,7 +108,7 @@ func ParseEntry(fields []string) (Entry, error) {
 
 // NewEntry returns an entry for the named file in the folder, or for the folder itself if fileName is empty.
 func NewEntry(folder rows.Folder, kind EntryKind, fileName string) Entry {
-	e := Entry{Kind: kind, Subject: folder.Alias()}
+	e := Entry{Kind: kind, Subject: folder.JournalAlias()}
 	if fileName != "" {
 		e.Name = rows.HashedAlias(e.Subject, fileName)
 	}

@@ -27,9 +27,9 @@ func (ending GrantEnding) ApplyTo(state grant.Deposit) grant.Deposit {
 // WouldChange reports whether applying the ending would change a grant's row.
 func (ending GrantEnding) WouldChange(row *rows.Grant) bool {
 	if ending.StrandGone {
-		return row.IsLive()
+		return row.IsActiveOrPaused()
 	}
-	return !row.Ended()
+	return !row.IsRevokedOrReplaced()
 }
 
 // ApplyGrantEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
@@ -43,7 +43,7 @@ func ApplyGrantEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
 // RemoveGrantFromQuotaAndIndexes is called when a grant is about to end. It releases the grant's share of the holder's quota. It
 // also removes the grant from two indexes: open grants (which let anyone read), and grants that subscribe to file changes.
 func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Grant) {
-	if row.Content.Iss == "" || !row.IsLive() {
+	if row.Content.Iss == "" || !row.IsActiveOrPaused() {
 		return
 	}
 
@@ -79,7 +79,7 @@ func ReplayGrantEnding(ctx context.Context, s rows.Store, ending GrantEnding) (c
 
 		ApplyGrantEnding(t, ending, &row)
 		t.Put(key, row)
-		if known && row.Ended() {
+		if known && row.IsRevokedOrReplaced() {
 			t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, string(ending.Grant))
 		}
 		return nil

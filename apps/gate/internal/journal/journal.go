@@ -190,8 +190,8 @@ func parseLine(line string) (Entry, error) {
 	return ParseEntry(fields[:last])
 }
 
-// LastError returns why the last append failed, or nil.
-func (j *File) LastError() error {
+// LastAppendError returns why the last append failed, or nil.
+func (j *File) LastAppendError() error {
 	if err := j.failure.Load(); err != nil {
 		return *err
 	}

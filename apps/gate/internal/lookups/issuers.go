@@ -103,8 +103,8 @@ func suggestsLongerBase(route string) bool {
 	return strings.Contains(route, "/"+vault.PathReserved) || strings.Contains(route, "/"+folders)
 }
 
-// ForAudience returns a client assertion's audience if that is a valid issuer, and otherwise the current issuer.
-func (s *IssuerSelector) ForAudience(ctx context.Context, audience string) string {
+// IssuerURLForAudience returns a client assertion's audience if that is a valid issuer, and otherwise the current issuer.
+func (s *IssuerSelector) IssuerURLForAudience(ctx context.Context, audience string) string {
 	named := func(i Issuer) bool { return i.URL == audience }
 	if audience != "" && !slices.ContainsFunc(s.served(), named) {
 		s.recheck(ctx, audience)
@@ -148,5 +148,5 @@ func (s *IssuerSelector) recheck(ctx context.Context, cause string) {
 	s.cause = cause
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), issuerRecheckTimeout)
 	defer cancel()
-	_ = pv.updateIdentity(ctx, pv.Lookups.GetFresh(ctx, pv.ID)) // on failure, keep the known issuers
+	_ = pv.updateIdentity(ctx, pv.Lookups.LookUpFresh(ctx, pv.ID)) // on failure, keep the known issuers
 }

@@ -71,9 +71,11 @@ func (p *ResolvedRecord) PartyIfFresh(maxAge time.Duration, now time.Time) grant
 	return p.Party
 }
 
-// IsGone reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
+// IsAbsentOrClosed reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
 // remains if the record is not active, not unproved and not moving.
-func (p *ResolvedRecord) IsGone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
+func (p *ResolvedRecord) IsAbsentOrClosed() bool {
+	return p.Record == nil && p.Unproved == nil && !p.Moving
+}
 
 // IsRegistryUnreachable reports whether the lookup failed because the record's registry is not responding.
 func (p *ResolvedRecord) IsRegistryUnreachable() bool {
@@ -218,8 +220,8 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
 	return result.(*ResolvedRecord)
 }
 
-// GetFresh queries the registry, bypassing the cache. If the registry is unreachable, it falls back to the last proof.
-func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecord {
+// LookUpFresh queries the registry, bypassing the cache. If the registry is unreachable, it falls back to the last proof.
+func (ps *Resolver) LookUpFresh(ctx context.Context, id registry.ID) *ResolvedRecord {
 	p := ps.ResolveAndCache(ctx, id, bypassCache)
 	if !p.IsRegistryUnreachable() {
 		return p
@@ -227,10 +229,10 @@ func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecor
 	return ps.Get(ctx, id)
 }
 
-// GetAtLeastStoredVersion is like Get, but never returns a record older than the version stored in the given account. That
+// LookUpNoOlderThanAccount is like Get, but never returns a record older than the version stored in the given account. That
 // version is the newest that any of the provider's gates has seen. An older record could still list a key that the owner has
 // since removed.
-func (ps *Resolver) GetAtLeastStoredVersion(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
+func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
 	p := ps.Get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(a) }
 	if !behind() {
@@ -239,7 +241,7 @@ func (ps *Resolver) GetAtLeastStoredVersion(ctx context.Context, id registry.ID,
 
 	// The cached record is too old, so query the registry. Concurrent requests share one query.
 	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
-		return ps.GetFresh(context.WithoutCancel(ctx), id), nil
+		return ps.LookUpFresh(context.WithoutCancel(ctx), id), nil
 	})
 	p = result.(*ResolvedRecord)
 
@@ -405,8 +407,8 @@ func (ps *Resolver) RegistryLogLag() map[registry.Country]time.Duration {
 
 func (ps *Resolver) Stats() map[registry.Country]resolver.CountryStats { return ps.resolver.Stats() }
 
-// FindWithProviders resolves a passport together with the providers of its strands.
-func (ps *Resolver) FindWithProviders(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+// LookUpPassportAndProviders resolves a passport together with the providers of its strands.
+func (ps *Resolver) LookUpPassportAndProviders(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	return ps.resolver.Find(ctx, string(id), resolver.Query{})
 }
 

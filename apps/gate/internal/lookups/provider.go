@@ -121,7 +121,7 @@ func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
 // accreditation. RefreshRecord logs the provider's first status, and each change. Only one goroutine may call it.
 func (pv *Provider) RefreshRecord(ctx context.Context) {
 	if pv.Lookups.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
-		pv.Lookups.GetFresh(ctx, pv.ID)
+		pv.Lookups.LookUpFresh(ctx, pv.ID)
 	}
 	_, _ = pv.Record(ctx)
 

@@ -37,7 +37,7 @@ type Sweeper struct {
 	Folders   *folders.Service
 	Eraser    *erase.Eraser
 	Meter     *accounts.UsageMeter
-	Cleanup   *erase.Cleanup
+	Cleanup   *erase.LeftoverDataCleaner
 	Retention *grants.Pruner
 	Now       func() time.Time
 
@@ -48,8 +48,8 @@ type Sweeper struct {
 // sweep.
 const retryJobAfter = 10 * time.Minute
 
-// Sweep runs all maintenance that is due, at full speed. It continues after a failure.
-func (m *Sweeper) Sweep(ctx context.Context) error {
+// RunAllDueMaintenance runs all maintenance that is due, at full speed. It continues after a failure.
+func (m *Sweeper) RunAllDueMaintenance(ctx context.Context) error {
 	_, _ = m.Provider.Record(ctx) // refreshes the proven time; on failure, the jobs that depend on that time wait
 
 	month, err := m.Meter.MonthDueForStorageScan(ctx)
@@ -59,7 +59,7 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 
 	failures := []error{err}
 	failures = append(failures, m.RunDueJobs(ctx))
-	if m.Deleter.CheckAllowed(ctx) == nil {
+	if m.Deleter.CheckDeletionAllowed(ctx) == nil {
 		failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedFiles))
 	}
 	failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedRows))
@@ -158,7 +158,7 @@ type sweepRun struct {
 func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
 	provedDue := rows.TimeKey(m.Provider.NowLowerBound())
-	filesOnHold := m.Deleter.CheckAllowed(ctx) != nil // the gate's readiness checks report the reason
+	filesOnHold := m.Deleter.CheckDeletionAllowed(ctx) != nil // the gate's readiness checks report the reason
 	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
@@ -244,7 +244,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.Folders.SubmitAcceptance(ctx, subject)
 	case rows.JobErase:
-		return m.Eraser.Resume(ctx, registry.ID(subject))
+		return m.Eraser.ResumeErasure(ctx, registry.ID(subject))
 	case rows.JobOrphans:
 		var w erase.QueuedErasure
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
@@ -266,7 +266,7 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 	ending := journal.GrantEnding{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
 	switch kind {
 	case rows.JobExpire:
-		return m.Grants.Expire(ctx, ending.Grant, row.Content.Iss)
+		return m.Grants.MarkGrantExpired(ctx, ending.Grant, row.Content.Iss)
 	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
 		return m.Journal.Append(journal.Entry{Ending: ending}.String())
 	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
@@ -279,10 +279,10 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
-// queueErasure moves an erasure job, scheduled by an earlier release, into the erase.Cleanup queue.
+// queueErasure moves an erasure job, scheduled by an earlier release, into the erase.LeftoverDataCleaner queue.
 func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.QueuedErasure) error {
 	return m.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
-		erase.Enqueue(t, queue, w, m.Now())
+		erase.QueueErasureCleanup(t, queue, w, m.Now())
 		return nil
 	})
 }
@@ -299,6 +299,6 @@ func (m *Sweeper) dropExpired(prefix string) storewalk.Stage {
 				keys = append(keys, prefix+e.Key)
 			}
 		}
-		return m.Store.DeleteAll(ctx, keys)
+		return m.Store.DeleteKeys(ctx, keys)
 	})
 }

@@ -125,15 +125,15 @@ func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 	})
 }
 
-// DatabaseBranch returns a name that distinguishes a copied database from its original, since both have the same store ID.
+// DatabaseCopyName returns a name that distinguishes a copied database from its original, since both have the same store ID.
 // Promotion does not change the name.
-func (o *DeletionGuard) DatabaseBranch(ctx context.Context) (branch string, _ error) {
+func (o *DeletionGuard) DatabaseCopyName(ctx context.Context) (branch string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
 	return rows.Query(ctx, o.Store, func(t *rows.Txn) string { return branchOf(t, o.Guard.StoreID(), o.Guard.JournalID()) })
 }
 
-// awaitListing waits up to listingWait for this gate to be added to the store's owners. Without the wait, DatabaseBranch would
+// awaitListing waits up to listingWait for this gate to be added to the store's owners. Without the wait, DatabaseCopyName would
 // briefly mistake a new production gate for a copy.
 func (o *DeletionGuard) awaitListing(ctx context.Context) {
 	const pause = 100 * time.Millisecond
@@ -155,7 +155,7 @@ func branchOf(t *rows.Txn, storeID, journal string) string {
 	case t.Get(rows.KeyCopy, &row):
 		return row.Branch
 	}
-	return rollback.DatabaseBranch(t, storeID)
+	return rollback.DatabaseCopyName(t, storeID)
 }
 
 // PromoteCopyToOriginal makes a copy the original.

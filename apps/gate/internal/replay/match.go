@@ -93,7 +93,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	return rows.EachUndamaged(ctx, s, rows.PrefixStrandFolder, func(path string, p rows.Folder) error {
-		return m.addRow(p.Alias(), rows.PrefixStrandFolder+path)
+		return m.addRow(p.JournalAlias(), rows.PrefixStrandFolder+path)
 	})
 }
 
@@ -122,7 +122,7 @@ func (m *matcher) matchPart(part int, apply func(key string, entries []journal.E
 	batch := map[string][]journal.Entry{} // by the subject's alias
 	flush := func() error {
 		defer clear(batch)
-		return m.rows.Each(part, func(line string) error {
+		return m.rows.EachLine(part, func(line string) error {
 			subject, key, _ := strings.Cut(line, " ")
 			entries := batch[subject]
 			if entries == nil {
@@ -134,7 +134,7 @@ func (m *matcher) matchPart(part int, apply func(key string, entries []journal.E
 	}
 
 	count := 0
-	err := m.entries.Each(part, func(line string) error {
+	err := m.entries.EachLine(part, func(line string) error {
 		e, err := journal.ParseEntry(strings.Fields(line))
 		if err != nil {
 			return err

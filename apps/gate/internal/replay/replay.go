@@ -105,7 +105,7 @@ func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entr
 	}
 
 	var p rows.Folder
-	if found, err := r.store.Read(ctx, key, &p); !found || p.Alias() != entries[0].Subject {
+	if found, err := r.store.Read(ctx, key, &p); !found || p.JournalAlias() != entries[0].Subject {
 		return err
 	}
 	return r.folderAndFiles(ctx, p, entries)
@@ -196,7 +196,7 @@ func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journ
 func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry) error {
 	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Folder
-		if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.Alias() != last.Subject || current.Act >= last.Counter {
+		if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.JournalAlias() != last.Subject || current.Act >= last.Counter {
 			return nil
 		}
 
@@ -253,7 +253,7 @@ func (r *Replayer) purgeFolder(ctx context.Context, p rows.Folder, purge journal
 func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge journal.Entry) (done bool, _ error) {
 	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Folder
-		if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.Alias() != purge.Subject {
+		if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.JournalAlias() != purge.Subject {
 			done = true
 			return nil
 		}
@@ -270,7 +270,7 @@ func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge jo
 
 // files applies the entries for the files in a folder. byName is keyed by the alias of the file name.
 func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][]journal.Entry) error {
-	subject := p.Alias()
+	subject := p.JournalAlias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
 	// Find the names behind the aliases, among the live files and in the trash.

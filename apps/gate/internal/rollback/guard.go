@@ -31,7 +31,7 @@ type Guard struct {
 
 	journal   *journal.File
 	stamps    *stamps
-	reconnect storage.Reconnector // nil for an embedded, file-based store
+	reconnect storage.ReconnectingStore // nil for an embedded, file-based store
 	replay    ReplayFunc
 	now       func() time.Time
 	log       *slog.Logger
@@ -103,7 +103,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 		checkLock:   make(chan struct{}, 1),
 		needsReplay: true,
 	}
-	gd.reconnect, _ = s.Rows.(storage.Reconnector)
+	gd.reconnect, _ = s.Rows.(storage.ReconnectingStore)
 	gd.state.Store(&RestoreState{restored: storeRow.Restored})
 	gd.invalidations.Store(1) // the store starts out unverified
 
@@ -120,7 +120,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	case !hasCustomers: // another store, without customers
 		gd.stampsMissing = true
 		lastRun.LastWrite = 0
-	case lastRun.DataMissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
+	case lastRun.IsDataMissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
 		gd.stamps.resume(lastRun.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
@@ -214,7 +214,7 @@ func (gd *Guard) ReadFromVerifiedStore(ctx context.Context, read func() error) e
 // that the store failed to save, and the pause after a rollback.
 func (gd *Guard) EffectiveGrantState(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
-	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
+	if ending, ok := gd.pending.Load(name); ok && !row.IsRevokedOrReplaced() {
 		return ending.(journal.GrantEnding).ApplyTo(d)
 	}
 	if d.Stopped == "" && row.Restored < gd.state.Load().paused {

@@ -11,11 +11,11 @@ func (gd *Guard) JournalID() string { return gd.journal.ID() }
 // RestoreState returns a pointer that changes whenever earlier reads of the store may be wrong.
 func (gd *Guard) RestoreState() *RestoreState { return gd.state.Load() }
 
-// LastRestoreTime returns the Unix time of the last restore or rollback, or 0.
-func (gd *Guard) LastRestoreTime() int64 { return gd.state.Load().restored }
+// LastRestoreUnix returns the Unix time of the last restore or rollback, or 0.
+func (gd *Guard) LastRestoreUnix() int64 { return gd.state.Load().restored }
 
-// LastWriteTime returns when the gate last wrote customer data, in the format of MarkerFile.LastWrite.
-func (gd *Guard) LastWriteTime() int64 { return gd.stamps.lastWrite.Load() }
+// LastWriteUnixMicro returns when the gate last wrote customer data, in the format of MarkerFile.LastWrite.
+func (gd *Guard) LastWriteUnixMicro() int64 { return gd.stamps.lastWrite.Load() }
 
 // LastCommitStamp returns the last committed stamp of the guard's own updates, such as heartbeats.
 func (gd *Guard) LastCommitStamp() int64 {

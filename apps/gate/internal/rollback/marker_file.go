@@ -104,11 +104,11 @@ func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 	return marker, err
 }
 
-// DataMissingFrom reports whether the store described by storeRow lacks data that the gate wrote in its last run.
+// IsDataMissingFrom reports whether the store described by storeRow lacks data that the gate wrote in its last run.
 //
 // A store with a new ID can still have the data, if it was migrated from the old store or restored from a backup. It is accepted
 // if the migration or restore happened after the gate's last write.
-func (f MarkerFile) DataMissingFrom(storeRow rows.StoreInfo) bool {
+func (f MarkerFile) IsDataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
 		return false

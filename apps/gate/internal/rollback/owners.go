@@ -16,7 +16,7 @@ import (
 type ownersRow struct {
 	Store    string // rows.StoreInfo.StoreID; a restored store has a new ID, which invalidates this row
 	Journals []string
-	Branch   string `cbor:",omitempty"` // see DatabaseBranch
+	Branch   string `cbor:",omitempty"` // see DatabaseCopyName
 }
 
 // readOwners returns the store's owners, and whether that list is stored. If no list is stored yet, as after an upgrade, the
@@ -43,9 +43,9 @@ func IsStoreOwner(t *rows.Txn, storeID, journalID string) bool {
 	return len(owners) == 0 || slices.Contains(owners, journalID)
 }
 
-// DatabaseBranch returns the branch name in the list of owners. The name distinguishes a promoted copy of a database from the
+// DatabaseCopyName returns the branch name in the list of owners. The name distinguishes a promoted copy of a database from the
 // original, whose name is empty.
-func DatabaseBranch(t *rows.Txn, storeID string) string {
+func DatabaseCopyName(t *rows.Txn, storeID string) string {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
 		return row.Branch
@@ -71,7 +71,7 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 // that has written a heartbeat is an owner, so the list must be stored first.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
-		AddStoreOwners(t, storeID, journal, DatabaseBranch(t, storeID))
+		AddStoreOwners(t, storeID, journal, DatabaseCopyName(t, storeID))
 	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}

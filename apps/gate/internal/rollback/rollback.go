@@ -131,7 +131,7 @@ func (gd *Guard) Check(ctx context.Context) (warnings []string, _ error) {
 		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
 	}
 
-	if err := gd.journal.LastError(); err != nil {
+	if err := gd.journal.LastAppendError(); err != nil {
 		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions: "+err.Error())
 	}
 	return warnings, nil
@@ -326,7 +326,7 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 			t.Put(rows.KeyRollbacks, past)
 		}
 
-		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.LastError() == nil
+		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.LastAppendError() == nil
 		recordStop(t, gd.journal.ID(), now, size, stoppedCleanly)
 		// These jobs exist to append their entries after a crash. The entries are already in the journal, so delete the jobs.
 		for _, key := range journaledKeys {

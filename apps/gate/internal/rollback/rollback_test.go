@@ -58,13 +58,13 @@ func TestMarkerFileDetectsWrongStore(t *testing.T) {
 		"no file, an empty store":   {MarkerFile{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{}, true},
 		"no file, a used store":     {MarkerFile{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{Secret: []byte("used")}, false},
 	} {
-		if got := test.marker.DataMissingFrom(test.store); got != test.wrong {
+		if got := test.marker.IsDataMissingFrom(test.store); got != test.wrong {
 			t.Errorf("%s: DataMissingFrom is %t, want %t", name, got, test.wrong)
 		}
 	}
 }
 
-func TestAddLostSpanMergesOverlappingSpans(t *testing.T) {
+func TestOverlappingDataLossPeriodsAreMerged(t *testing.T) {
 	for from, want := range map[int64][][2]int64{
 		41: {{10, 20}, {30, 40}, {41, 50}},
 		40: {{10, 20}, {30, 50}},

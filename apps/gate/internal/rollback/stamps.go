@@ -196,7 +196,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	key := stampKey(s.journal, slot)
 	stamp := int64(0)
 	err := s.store.Rows.Update(ctx, func(storeTx storage.Tx) error {
-		return rows.InTx(storeTx, func(t *rows.Txn) error {
+		return rows.RunInOpenTransaction(storeTx, func(t *rows.Txn) error {
 			t.Get(key, &stamp)
 			if t.Err() != nil || stamp < seen {
 				return errRolledBack

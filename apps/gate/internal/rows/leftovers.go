@@ -40,7 +40,7 @@ func (t *Txn) ForgetLeftoverFolder(passport registry.ID, folder string) {
 // HasLeftoverFilesFromMove reports whether the folder has leftovers because its strand was moved to another vault.
 func (t *Txn) HasLeftoverFilesFromMove(folder Folder) bool {
 	var cause LeftoverFilesReason
-	return t.Get(leftoversKey(PassportAlias(folder.Holder), t.UpstreamFolder(folder.Path)), &cause) && cause == LeftByMove
+	return t.Get(leftoversKey(PassportAlias(folder.Holder), t.UpstreamFolderName(folder.Path)), &cause) && cause == LeftByMove
 }
 
 // FindOverlappingLeftoverFolder looks for leftovers in this upstream folder, its parents or its subfolders. For the first match,

@@ -193,9 +193,9 @@ type Folder struct {
 // BelongsTo reports whether the folder belongs to this passport and is not deleted.
 func (p Folder) BelongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
-// Alias returns the hash that identifies the folder in the revocation journal. It includes the creation time, so a later folder
+// JournalAlias returns the hash that identifies the folder in the revocation journal. It includes the creation time, so a later folder
 // at the same path has a different alias.
-func (p Folder) Alias() string {
+func (p Folder) JournalAlias() string {
 	return HashedAlias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
@@ -312,11 +312,13 @@ func (Grant) validUnchecked(value []byte) bool {
 
 func (r *Grant) FailClosed() { *r = Grant{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
 
-// IsLive reports whether the grant is active or paused. Such a grant counts against its holder's quota.
-func (r *Grant) IsLive() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
+// IsActiveOrPaused reports whether the grant is active or paused. Such a grant counts against its holder's quota.
+func (r *Grant) IsActiveOrPaused() bool {
+	return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused
+}
 
-// Ended reports whether the grant was revoked or replaced.
-func (r *Grant) Ended() bool {
+// IsRevokedOrReplaced reports whether the grant was revoked or replaced.
+func (r *Grant) IsRevokedOrReplaced() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
 }
 

@@ -62,8 +62,10 @@ func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
 	return &Txn{Reader: r, Tx: tx, Codec: cache, cache: cache}
 }
 
-// InTx runs fn within a transaction that the caller has begun. InTx uses no cache, takes no lock and starts no background work.
-func InTx(tx storage.Tx, fn func(*Txn) error) error { return newTxn(tx, tx, nil).run(fn) }
+// RunInOpenTransaction runs fn within a transaction that the caller has begun. RunInOpenTransaction uses no cache, takes no lock and starts no background work.
+func RunInOpenTransaction(tx storage.Tx, fn func(*Txn) error) error {
+	return newTxn(tx, tx, nil).run(fn)
+}
 
 // QueueNotification queues a notification to a company, which is sent after the commit.
 func (t *Txn) QueueNotification(company registry.ID) { t.toNotify = append(t.toNotify, company) }
@@ -113,8 +115,8 @@ func (s Store) Read(ctx context.Context, key string, v any) (found bool, _ error
 	return Query(ctx, s, func(t *Txn) bool { return t.Get(key, v) })
 }
 
-// DeleteBatch deletes up to PageSize rows with a prefix, and reports whether there were any.
-func (t *Txn) DeleteBatch(prefix string) bool {
+// DeletePageWithPrefix deletes up to PageSize rows with a prefix, and reports whether there were any.
+func (t *Txn) DeletePageWithPrefix(prefix string) bool {
 	batch := Scan[RawValue](t, prefix, "", PageSize)
 	for _, e := range batch {
 		t.Delete(prefix + e.Key)
@@ -130,7 +132,7 @@ const NoLimit = 1 << 30
 
 // Scan returns at most limit rows with the prefix. It starts after the row whose key is prefix+after.
 func Scan[V any](t *Txn, prefix, after string, limit int) []KeyValue[V] {
-	return storage.Scan[V](&t.Txn, prefix, after, "", limit)
+	return storage.ScanRows[V](&t.Txn, prefix, after, "", limit)
 }
 
 // RawValue is a row's undecoded value.
@@ -188,8 +190,8 @@ func (s Store) HasRows(ctx context.Context, prefix string) (found bool, _ error)
 	return len(first) > 0, err
 }
 
-// DeleteAll deletes the rows with the given keys, in the given order, and at most PageSize in each transaction.
-func (s Store) DeleteAll(ctx context.Context, keys []string) error {
+// DeleteKeys deletes the rows with the given keys, in the given order, and at most PageSize in each transaction.
+func (s Store) DeleteKeys(ctx context.Context, keys []string) error {
 	for batch := range slices.Chunk(keys, PageSize) {
 		const lock = PrefixStripped // the rows belong to no single passport
 		err := s.Update(ctx, lock, func(t *Txn) error {

@@ -41,7 +41,7 @@ func (t *Txn) UnsubscribeGrant(name grant.Name, c *grant.Content) {
 func (t *Txn) subscribersOf(at FileLocation) (keys []string) {
 	for _, e := range Scan[RawValue](t, prefixSubscriber+at.Path+" ", "", NoLimit) {
 		var row Grant
-		if GetCached(t, PrefixGrant+e.Key, &row) && row.IsLive() && row.Content.Shows(at.Name) {
+		if GetCached(t, PrefixGrant+e.Key, &row) && row.IsActiveOrPaused() && row.Content.Shows(at.Name) {
 			keys = append(keys, at.Path+" "+e.Key)
 		}
 	}
@@ -72,12 +72,12 @@ func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
 	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordFileChange(at); return nil })
 }
 
-// NextCursor returns the key for the next item in a party's list of receipts or changes. The list is identified by its key
+// AllocateListKey returns the key for the next item in a party's list of receipts or changes. The list is identified by its key
 // prefix. The last cursor is stored under that prefix followed by "~".
 //
 // The caller holds that party's lock, so cursors rise in commit order, and a client that resumes from a cursor skips nothing.
 // Cursors are times, so they keep rising after a restore.
-func (t *Txn) NextCursor(listPrefix string, now time.Time) string {
+func (t *Txn) AllocateListKey(listPrefix string, now time.Time) string {
 	var last int64
 	t.Get(listPrefix+"~", &last)
 	last = max(last+1, now.UnixMicro())

@@ -57,8 +57,8 @@ const GeneratedPathPrefix = "s"
 // this prefix, and a row under PrefixUpstreamFolder holds the real name.
 const MappedPathPrefix = "s/~"
 
-// UpstreamFolder returns the upstream's name for the folder at path. It is the path itself, unless the folder is mapped.
-func (t *Txn) UpstreamFolder(path string) string {
+// UpstreamFolderName returns the upstream's name for the folder at path. It is the path itself, unless the folder is mapped.
+func (t *Txn) UpstreamFolderName(path string) string {
 	if strings.HasPrefix(path, MappedPathPrefix) {
 		GetCached(t, PrefixUpstreamFolder+path, &path) // replaces path if the row exists
 	}

@@ -66,8 +66,8 @@ func (s *Spool) spill() (err error) {
 	return nil
 }
 
-// Each calls fn for the lines of a partition, in the order in which they were added.
-func (s *Spool) Each(partition int, fn func(line string) error) error {
+// EachLine calls fn for the lines of a partition, in the order in which they were added.
+func (s *Spool) EachLine(partition int, fn func(line string) error) error {
 	for _, e := range s.extents[partition] {
 		text := make([]byte, e.size)
 		if _, err := s.file.ReadAt(text, e.offset); err != nil {

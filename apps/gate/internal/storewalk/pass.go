@@ -25,12 +25,12 @@ type Pass struct {
 }
 
 // Stage is one scan within a pass. It resumes from resumeAfter, which is either empty, or a prefix of a position that
-// the stage reported to its StepFunc.
-type Stage func(ctx context.Context, resumeAfter string, reportProgress StepFunc) error
+// the stage reported to its ProgressFunc.
+type Stage func(ctx context.Context, resumeAfter string, reportProgress ProgressFunc) error
 
-// StepFunc is a stage's progress callback. All work up to the position is finished, and itemsVisited counts the items
+// ProgressFunc is a stage's progress callback. All work up to the position is finished, and itemsVisited counts the items
 // since the last call.
-type StepFunc func(position string, itemsVisited int) error
+type ProgressFunc func(position string, itemsVisited int) error
 
 const (
 	passPause = 100 * time.Millisecond // pause after every rows.PageSize items
@@ -76,7 +76,7 @@ func PauseBetweenPages(ctx context.Context) error {
 
 // NewPrefixStage returns a stage that calls visit for each page of the rows with a prefix.
 func NewPrefixStage(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.RawValue]) error) Stage {
-	return func(ctx context.Context, after string, step StepFunc) error {
+	return func(ctx context.Context, after string, step ProgressFunc) error {
 		for {
 			page, err := rows.ReadPage[rows.RawValue](ctx, s, prefix, after, rows.PageSize)
 			if err != nil || len(page) == 0 {

@@ -14,7 +14,7 @@ import (
 
 // countingPass returns a pass (a resumable background scan) over 1,000 pages. It is due once, and counts the pages that it visits.
 func countingPass(visits *int) Pass {
-	count := func(_ context.Context, after string, step StepFunc) error {
+	count := func(_ context.Context, after string, step ProgressFunc) error {
 		done, _ := strconv.Atoi(after)
 		for page := done + 1; page <= 1000; page++ {
 			*visits++
@@ -35,7 +35,7 @@ func countingPass(visits *int) Pass {
 }
 
 // A pass saves its position. The same gate can resume it immediately, and another gate can do so after the lease expires.
-func TestStoreWalkPacingAndResumption(t *testing.T) {
+func TestStoreWalkIsThrottledAndResumable(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))

@@ -17,7 +17,7 @@ type Queue struct {
 	pending map[string]chan struct{} // by key; a channel holds a value while another run is pending
 }
 
-// NewQueue returns an empty queue. Its tasks wait until Serve runs.
+// NewQueue returns an empty queue. Its tasks wait until RunTasks runs.
 func NewQueue() *Queue {
 	return &Queue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }
@@ -41,9 +41,9 @@ func (q *Queue) Trigger(key string) {
 	}
 }
 
-// Serve calls the run function for each triggered key until ctx is cancelled. If the key is triggered again meanwhile, the run
+// RunTasks calls the run function for each triggered key until ctx is cancelled. If the key is triggered again meanwhile, the run
 // function is called once more, unless it has itself received that trigger from its channel argument.
-func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, retriggered <-chan struct{})) {
+func (q *Queue) RunTasks(ctx context.Context, run func(ctx context.Context, key string, retriggered <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()
 

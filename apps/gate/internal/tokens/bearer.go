@@ -16,8 +16,8 @@ import (
 // Lifetime is how long an access token is valid.
 const Lifetime = 5 * time.Minute
 
-// GrantIDHint is appended to the errors that a client may get when it uses the wrong value as a grant ID.
-const GrantIDHint = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
+// HowToFindGrantID is appended to the errors that a client may get when it uses the wrong value as a grant ID.
+const HowToFindGrantID = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
 	"It is not the grant's text, its jti, or a hash of its whole text"
 
 // Bearer is the content of an access token. It states that the client has proved possession of the key. The token allows

@@ -55,7 +55,7 @@ var errUnknownToken = grant.Errorf(vault.Unauthorised,
 	"this vault did not issue the token, or has replaced its secret since: get a new one")
 
 var errJWTAsToken = grant.Errorf(vault.Unauthorised,
-	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, GrantIDHint)
+	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, HowToFindGrantID)
 
 // ParseToken verifies the token in an Authorization header, and returns its content. The error is grants.ErrNoToken if the header
 // has no bearer token.
@@ -116,10 +116,10 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, freshness Proo
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
 	if freshness == NewProof && tk.Lookups.AllowLookup(from) {
-		caller.ResolvedRecord = tk.Lookups.GetFresh(ctx, token.client)
+		caller.ResolvedRecord = tk.Lookups.LookUpFresh(ctx, token.client)
 	}
 	if caller.ResolvedRecord == nil || caller.IsOlderThanStoredVersion(caller.Account) {
-		caller.ResolvedRecord = tk.Lookups.GetAtLeastStoredVersion(ctx, token.client, caller.Account)
+		caller.ResolvedRecord = tk.Lookups.LookUpNoOlderThanAccount(ctx, token.client, caller.Account)
 	}
 
 	keys := caller.PartyIfFresh(lookups.MaxProofAge, tk.Now())

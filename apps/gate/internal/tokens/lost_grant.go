@@ -29,7 +29,7 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 	if !found || rows.DecodeRow(key, value, &row) != nil {
 		return grant.Deposit{}, false
 	}
-	return row.Deposit, row.Ended() && row.Content.Grantee.ID == ""
+	return row.Deposit, row.IsRevokedOrReplaced() && row.Content.Grantee.ID == ""
 }
 
 // leadsTo reports whether the name identifies g or one of its successors at the same provider. Successors at other providers are

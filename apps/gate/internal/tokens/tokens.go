@@ -35,7 +35,7 @@ type Service struct {
 // errNotGrantedCompany is the only error for a client that fails to prove that a grant was issued to it. It does not reveal
 // whether the grant exists.
 var errNotGrantedCompany = grant.Errorf(vault.Unauthorised,
-	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", GrantIDHint)
+	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", HowToFindGrantID)
 
 // Request is a request for a token. Its assertion is well formed, but its signature is not yet checked.
 type Request struct {
@@ -184,7 +184,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// A company with an account is first checked against the cached record. A holder's record is always fetched anew: when the
 	// holder replaces a stolen key and signs in, the gate sees the new record and rejects the thief at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.Lookups.GetAtLeastStoredVersion(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.Lookups.LookUpNoOlderThanAccount(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
@@ -192,7 +192,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// Query the registry, unless the client's network address has exceeded its rate limit for such lookups.
 	wait := tk.Lookups.ConsumeRateLimitToken(from)
 	if wait == 0 {
-		key, err := verify(tk.Lookups.GetFresh(ctx, a.Client))
+		key, err := verify(tk.Lookups.LookUpFresh(ctx, a.Client))
 		if err != nil {
 			return "", notAuthenticated(err, scope)
 		}
@@ -202,7 +202,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// The address is rate-limited, so fall back to the cached record. That works only for a client with an account.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.Lookups.GetAtLeastStoredVersion(ctx, a.Client, known))
+		key, err := verify(tk.Lookups.LookUpNoOlderThanAccount(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}
@@ -239,7 +239,7 @@ func (tk *Service) spend(ctx context.Context, a *grant.Assertion) error {
 	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
 
 	return tk.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
-		if a.Issued.Unix() < tk.Guard.LastRestoreTime() { // the store may have lost the record of its use
+		if a.Issued.Unix() < tk.Guard.LastRestoreUnix() { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.Now().UTC().Format(time.RFC3339))

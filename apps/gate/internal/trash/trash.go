@@ -95,7 +95,7 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 // journal.DeletedByMove, and is recorded in the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, cause string) {
 	if cause == journal.DeletedByMove {
-		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
+		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path), rows.LeftByMove)
 	}
 
 	a := t.Account(p.Holder)
@@ -118,7 +118,7 @@ func MarkCustomerRemoved(t *rows.Txn, holder registry.ID) {
 // UndeleteFolder takes a folder out of the trash, and stores its row.
 func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
-	t.ForgetLeftoverFolder(p.Holder, t.UpstreamFolder(p.Path))
+	t.ForgetLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path))
 	a := t.Account(p.Holder)
 	a.Live.Add(1, p.Usage)
 	p.Deleted = ""
@@ -174,10 +174,10 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 
 		t.Delete(key)
 		if d.Name == "" {
-			if _, found := t.ConflictingClaim(holder, t.UpstreamFolder(p.Path)); found {
+			if _, found := t.ConflictingClaim(holder, t.UpstreamFolderName(p.Path)); found {
 				return grant.Errorf(vault.Conflict, "the provider has given this folder to somebody else")
 			}
-			if c := t.ClaimOnFolder(holder, t.UpstreamFolder(p.Path)); c.State != "" {
+			if c := t.ClaimOnFolder(holder, t.UpstreamFolderName(p.Path)); c.State != "" {
 				journal.RecordFolderClaim(t, c, rows.ClaimAssigned, tr.Now())
 			}
 			p.Act = journal.QueueEntryWithNextCounter(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
@@ -286,7 +286,7 @@ func (tr *Bin) ReleaseFileStorage(t *rows.Txn, holder registry.ID, f rows.File) 
 func (tr *Bin) PurgeFileBatch(t *rows.Txn, p rows.Folder) (done bool) {
 	// First delete the files' revision rows. If any remain, leave the rest to the next call.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
-	found := t.DeleteBatch(revisionKeys)
+	found := t.DeletePageWithPrefix(revisionKeys)
 	if found && len(rows.Scan[rows.RawValue](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
@@ -314,7 +314,7 @@ func (tr *Bin) PurgeFolderBatch(t *rows.Txn, p rows.Folder) (done bool) {
 	for _, s := range p.Strands {
 		t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 	}
-	if folder := t.UpstreamFolder(p.Path); folder != p.Path {
+	if folder := t.UpstreamFolderName(p.Path); folder != p.Path {
 		t.Delete(rows.PrefixUpstreamFolder + p.Path)
 		t.Delete(rows.PrefixFolderPath + folder)
 	}

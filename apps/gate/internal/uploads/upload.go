@@ -70,12 +70,12 @@ type Upload struct {
 	err      error
 }
 
-// ErrFull is returned while the disk is full.
-var ErrFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
+// ErrDiskFull is returned while the disk is full.
+var ErrDiskFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
-// Begin validates the request's headers, checks the limits, and returns the upload. Before reading, the caller must pass its
+// BeginUpload validates the request's headers, checks the limits, and returns the upload. Before reading, the caller must pass its
 // access checks to Upload.SetAccessChecks. Afterwards it must call Upload.End.
-func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, clientKey jws.Multikey) (*Upload, error) {
+func (us *Limiter) BeginUpload(r *http.Request, connection *http.ResponseController, clientKey jws.Multikey) (*Upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
 	mediaType = mime.FormatMediaType(mediaType, parameters)
@@ -88,7 +88,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	}
 
 	if !us.HasRoom() {
-		return nil, ErrFull
+		return nil, ErrDiskFull
 	}
 
 	maxSize := us.MaxFileBytes
@@ -178,7 +178,7 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 		return 0, err
 	}
 	if newChunk && !u.hasRoom() {
-		return 0, ErrFull
+		return 0, ErrDiskFull
 	}
 
 	n, err := u.body.Read(b)
@@ -230,11 +230,11 @@ func (u *Upload) ClearWriteDeadline() {
 	_ = u.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
 }
 
-// Sum returns the SHA-256 of the content, once all of it is read.
-func (u *Upload) Sum() []byte { return u.hash.Sum(nil) }
+// SHA256 returns the SHA-256 of the content, once all of it is read.
+func (u *Upload) SHA256() []byte { return u.hash.Sum(nil) }
 
-// Digest is like Sum, but returns the hash in the format that receipts use.
-func (u *Upload) Digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
+// ReceiptDigest is like Sum, but returns the hash in the format that receipts use.
+func (u *Upload) ReceiptDigest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
 // FileExtension returns the file name extension for an appended file, based on its media type. It never returns an executable's
 // extension.

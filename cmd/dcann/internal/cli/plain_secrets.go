@@ -19,9 +19,9 @@ func AnnotateUnencryptedSecrets(c *cobra.Command, advice string) {
 	annotate(c, UnencryptedSecretsAnnotation, advice)
 }
 
-// RejectIneffectivePassphrase rejects --passphrase-file for a command marked with AnnotateUnencryptedSecrets. The root command
+// RejectUnusedPassphraseFlag rejects --passphrase-file for a command marked with AnnotateUnencryptedSecrets. The root command
 // calls it before reading environment variables.
-func RejectIneffectivePassphrase(c *cobra.Command) error {
+func RejectUnusedPassphraseFlag(c *cobra.Command) error {
 	if advice := c.Annotations[UnencryptedSecretsAnnotation]; advice != "" && c.Flags().Changed("passphrase-file") {
 		return program.UnusedPassphraseError(c, advice)
 	}

@@ -79,7 +79,7 @@ func InitSession(s *program.Session, c *cobra.Command) error {
 	}
 	if s.Wallet == "" {
 		// Ignore the default wallet if HOME belongs to another user, as in a container or under sudo.
-		if dir := wallet.DefaultDir(func(name string) string { return s.Env[name] }); fileowner.CanUse(string(dir)) {
+		if dir := wallet.DefaultDir(func(name string) string { return s.Env[name] }); fileowner.CanUseDir(string(dir)) {
 			s.Wallet = dir
 		}
 	}

@@ -15,10 +15,10 @@ import (
 // waiting, and -o also sets the format of errors.
 var harmless = []string{"timeout", "retry", "output"}
 
-// RejectIneffectiveFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a
+// RejectIgnoredFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a
 // single-valued flag that is given twice with different values. usedGlobalFlags holds the global flags that c reads.
 // Environment variables are not checked, because they apply to many commands.
-func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, usedGlobalFlags *pflag.FlagSet) error {
+func RejectIgnoredFlags(s *program.Session, c *cobra.Command, usedGlobalFlags *pflag.FlagSet) error {
 	if c.Annotations[EffectAnnotation] == "" { // c only prints help or completions
 		return nil
 	}

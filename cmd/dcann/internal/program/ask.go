@@ -15,9 +15,9 @@ import (
 // Interactive reports whether standard input is a terminal, so that the user can be prompted.
 func (s *Session) Interactive() bool { return isTerminal(s.Stdin) }
 
-// ReadStdin is like ReadText, but reads standard input. It returns early if ctx is cancelled.
+// ReadStdin is like ReadTextFile, but reads standard input. It returns early if ctx is cancelled.
 func (s *Session) ReadStdin(ctx context.Context, nameInErrors string, maxBytes int) ([]byte, error) {
-	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewReader(s.Stdin).ReadAll(nameInErrors, maxBytes)) })
+	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewTextReader(s.Stdin).ReadAll(nameInErrors, maxBytes)) })
 }
 
 // unlessDone runs the given function, and returns when that function finishes or ctx is done. A terminal read cannot be

@@ -16,7 +16,7 @@ import (
 // The provider chooses the gate's address, so that address must be public and use https. If both parties are in test countries,
 // http://localhost:PORT is allowed too. If allowPrivate is true (--allow-private), any address is allowed.
 func (n *Network) GateTransport(caller, provider registry.ID, allowPrivate bool) (http.RoundTripper, error) {
-	t, err := n.VaultTransport(allowPrivate)
+	t, err := n.StrictGateTransport(allowPrivate)
 	testCountries := err == nil && caller.Country().UserAssigned() && provider.Country().UserAssigned()
 	if testCountries && !allowPrivate {
 		return fetch.WithLocalhost(t), nil
@@ -24,8 +24,8 @@ func (n *Network) GateTransport(caller, provider registry.ID, allowPrivate bool)
 	return t, err
 }
 
-// VaultTransport is GateTransport without the exception for test countries.
-func (n *Network) VaultTransport(allowPrivate bool) (http.RoundTripper, error) {
+// StrictGateTransport is GateTransport without the exception for test countries.
+func (n *Network) StrictGateTransport(allowPrivate bool) (http.RoundTripper, error) {
 	next := n.PublicOnlyTransport
 	if allowPrivate {
 		next = n.Transport

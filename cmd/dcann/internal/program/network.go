@@ -24,12 +24,12 @@ import (
 // their connections, which stay open until Close.
 type Network struct {
 	session *Session
-	tls     *pemfile.WatchedFile[*tls.Config] // caches the TLS method's result; nil before its first call
+	tls     *pemfile.WatchedFile[*tls.Config] // caches the TLSConfig method's result; nil before its first call
 	refused atomic.Bool
 
 	mu      sync.Mutex
-	shared  *sharedTransports  // nil before first use
-	windows *listretry.Tracker // nil before first use
+	shared  *sharedTransports        // nil before first use
+	windows *listretry.OutageTracker // nil before first use
 
 	life       context.Context // context for work started with the Go method
 	end        context.CancelFunc
@@ -57,8 +57,8 @@ func (n *Network) Close() {
 // descriptionAge is how long a command caches the registry's self-description, which most steps of a write need.
 const descriptionAge = 10 * time.Second
 
-// Client returns a new client for --registry.
-func (n *Network) Client() (*client.Client, error) { return n.ClientWithConsistency("") }
+// RegistryClient returns a new client for --registry.
+func (n *Network) RegistryClient() (*client.Client, error) { return n.ClientWithConsistency("") }
 
 // ClientWithConsistency returns a new client for --registry that reads with the given consistency. An empty value selects the
 // registry's default.
@@ -103,7 +103,7 @@ func isRemote(base string) bool {
 
 // FetchRegistryInfo fetches the registry's self-description, which includes its country and its policy.
 func (n *Network) FetchRegistryInfo(ctx context.Context) (wire.Registry, error) {
-	c, err := n.Client()
+	c, err := n.RegistryClient()
 	if err != nil {
 		return wire.Registry{}, err
 	}

@@ -20,9 +20,9 @@ type outcome struct {
 	parent                      *Session // see NewIsolatedSession
 }
 
-// SaveTrustAndPassphraseFlagState records whether --trust and --passphrase-file are on the command line. The root command calls
+// RememberExplicitFlags records whether --trust and --passphrase-file are on the command line. The root command calls
 // it before it applies the environment.
-func (s *Session) SaveTrustAndPassphraseFlagState(flags *pflag.FlagSet) {
+func (s *Session) RememberExplicitFlags(flags *pflag.FlagSet) {
 	s.outcome.typedTrust = flags.Changed("trust")
 	s.outcome.typedPassphrase = flags.Changed("passphrase-file")
 }

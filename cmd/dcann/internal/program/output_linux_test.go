@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ShowIdentifier prints the label only if both streams are terminals. A script that captures stdout gets only the name.
+// PrintIdentifier prints the label only if both streams are terminals. A script that captures stdout gets only the name.
 func TestIdentifierIsLabelledOnlyOnTerminal(t *testing.T) {
 	t.Parallel()
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0) // it echoes what is written to it
@@ -18,12 +18,12 @@ func TestIdentifierIsLabelledOnlyOnTerminal(t *testing.T) {
 
 	var captured strings.Builder
 	script := &Session{Stdout: &captured, Stderr: terminal, Output: "text"}
-	if err := script.ShowIdentifier(nil, "operation", "bciq1"); err != nil || captured.String() != "bciq1\n" {
+	if err := script.PrintIdentifier(nil, "operation", "bciq1"); err != nil || captured.String() != "bciq1\n" {
 		t.Errorf("a script gets %q, %v: want the name alone", &captured, err)
 	}
 
 	person := &Session{Stdout: terminal, Stderr: terminal, Output: "text"}
-	if err := person.ShowIdentifier(nil, "public key", "z6Mk"); err != nil {
+	if err := person.PrintIdentifier(nil, "public key", "z6Mk"); err != nil {
 		t.Fatal(err)
 	}
 	if seen, err := bufio.NewReader(terminal).ReadString('\n'); strings.TrimSpace(seen) != "public key: z6Mk" {

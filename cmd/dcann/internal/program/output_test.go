@@ -8,7 +8,7 @@ import (
 )
 
 // The label column has the requested minimum width, here 4, and grows for a longer label. A tab in a value is escaped.
-func TestPrintLabelled(t *testing.T) {
+func TestLabelledRowsAreAligned(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
 		var b strings.Builder
@@ -19,7 +19,7 @@ func TestPrintLabelled(t *testing.T) {
 	}
 }
 
-func TestFormatBytes(t *testing.T) {
+func TestSizesAreFormattedInBinaryUnits(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int64]string{0: "0 bytes", 1023: "1023 bytes", 1536: "1.5 KiB", 5 << 30: "5 GiB", 2 << 40: "2 TiB"} {
 		if got := FormatBytes(n); got != want {
@@ -29,7 +29,7 @@ func TestFormatBytes(t *testing.T) {
 }
 
 // The progress line is written at most five times a second, and is cleared at the end.
-func TestProgress(t *testing.T) {
+func TestProgressLineIsThrottledAndThenCleared(t *testing.T) {
 	t.Parallel()
 	var w bytes.Buffer
 	now := time.Unix(0, 0)

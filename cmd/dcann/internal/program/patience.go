@@ -26,7 +26,7 @@ func (n *Network) WithRetries(next http.RoundTripper) http.RoundTripper {
 }
 
 // outages returns the outage tracker that all transports of this run share, so that each outage is waited for only once.
-func (n *Network) outages() *listretry.Tracker {
+func (n *Network) outages() *listretry.OutageTracker {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.windows == nil {
@@ -43,7 +43,7 @@ func (s *Session) RetryPolicy(shouldRetry func(error) (bool, time.Duration)) ret
 
 type retrying struct {
 	next    http.RoundTripper
-	outages *listretry.Tracker
+	outages *listretry.OutageTracker
 }
 
 func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -32,9 +32,9 @@ func AllowNeverAsValue(flags *pflag.FlagSet, neverValue string, flagNames ...str
 	}
 }
 
-// DeclareZeroAsDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
+// MarkZeroMeansDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
 // a warning.
-func DeclareZeroAsDefault(flags *pflag.FlagSet, flagNames ...string) {
+func MarkZeroMeansDefault(flags *pflag.FlagSet, flagNames ...string) {
 	for _, name := range flagNames {
 		f := flags.Lookup(name)
 		value := f.DefValue

@@ -50,8 +50,8 @@ func printRows(table *tabwriter.Writer, rows [][]string) {
 	_ = table.Flush()
 }
 
-// PrintContent copies untrusted content to stdout. On a terminal, it escapes control characters other than line ends and tabs.
-func (s *Session) PrintContent(content io.Reader) error {
+// PrintUntrustedContent copies untrusted content to stdout. On a terminal, it escapes control characters other than line ends and tabs.
+func (s *Session) PrintUntrustedContent(content io.Reader) error {
 	if !isTerminal(s.Stdout) {
 		_, err := io.Copy(s.Stdout, content)
 		return err

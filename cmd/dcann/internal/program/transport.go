@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// TLS returns the TLS configuration for connecting to a registry. It trusts the CAs in --ca, or else the system CAs. The first
+// TLSConfig returns the TLSConfig configuration for connecting to a registry. It trusts the CAs in --ca, or else the system CAs. The first
 // call in a run reads the file, and warns about --insecure.
-func (n *Network) TLS() (*tls.Config, error) {
+func (n *Network) TLSConfig() (*tls.Config, error) {
 	current, err := n.ReloadingTLSConfig()
 	if err != nil {
 		return nil, err
@@ -23,7 +23,7 @@ func (n *Network) TLS() (*tls.Config, error) {
 	return current(), nil
 }
 
-// ReloadingTLSConfig is like TLS, for long-running programs. The returned function picks up changes to the --ca file.
+// ReloadingTLSConfig is like TLSConfig, for long-running programs. The returned function picks up changes to the --ca file.
 func (n *Network) ReloadingTLSConfig() (func() *tls.Config, error) {
 	if n.tls != nil {
 		return n.tls.Value, nil
@@ -115,7 +115,7 @@ func (n *Network) PublicOnlyTransport() (http.RoundTripper, error) {
 	return keepOpen{shared.guarded}, nil
 }
 
-// NewPublicOnlyTransport is like PublicOnlyTransport, but returns a new transport with its own TLS configuration, which may be
+// NewPublicOnlyTransport is like PublicOnlyTransport, but returns a new transport with its own TLSConfig configuration, which may be
 // nil.
 func (n *Network) NewPublicOnlyTransport(config *tls.Config) http.RoundTripper {
 	switch {

@@ -156,7 +156,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 		country, err := input.ParseCountry(typed)
 		return string(country), err
 	case "undo", "version":
-		if op, err := input.OpID(typed); err == nil {
+		if op, err := input.ParseOpID(typed); err == nil {
 			return string(op), nil
 		}
 	case "log-level", "log-format":

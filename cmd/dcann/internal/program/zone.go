@@ -54,7 +54,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	c.Timeout = min(s.Timeout, federation.DefaultTimeout)
 	c.ProxyAll = s.ProxyAll
 	c.ProxyByName = s.ProxyByName
-	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err != nil {
+	if c.Root, err = ReadJSONFile(z.root, federation.MaxRole); err != nil {
 		return c, err
 	}
 	c.CurrentTLS, err = s.Network().ReloadingTLSConfig()

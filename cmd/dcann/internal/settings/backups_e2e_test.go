@@ -22,7 +22,7 @@ import (
 )
 
 func TestBackupCAAndProxySettingsAreApplied(t *testing.T) {
-	endpoint := storagetest.MinIO(t)
+	endpoint := storagetest.StartMinIO(t)
 	target, err := url.Parse(endpoint)
 	check(t, err)
 	private := httptest.NewTLSServer(httputil.NewSingleHostReverseProxy(target))

@@ -88,7 +88,7 @@ func (s *Settings) problems() []error {
 		all = append(all, s.loadOrganisation()...)
 	}
 	if s.kind.HasBackups {
-		all = append(all, s.Backups.CheckBackupsCanSucceed(s.OrganisationID().Country(), s.Service.Data))
+		all = append(all, s.Backups.CheckEncryptionConfigured(s.OrganisationID().Country(), s.Service.Data))
 	}
 
 	for _, warning := range s.Warnings {

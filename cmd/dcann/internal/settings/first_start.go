@@ -14,10 +14,10 @@ import (
 
 // This file keeps a server that has lost its data from starting as a new one (internal/server/DESIGN.md, "A first start").
 
-// SetMarkerFile sets Settings.Marker, the marker file which shows that the server has run before. orgIDOrPublicKey is the
+// SetPreviousRunMarker sets Settings.Marker, the marker file which shows that the server has run before. orgIDOrPublicKey is the
 // server's organisation or, if it has none, its public key.
-func (s *Settings) SetMarkerFile(orgIDOrPublicKey, keyFile string) {
-	s.Marker = server.NewMarkerFile(s.kind.Name, orgIDOrPublicKey, keyFile, s.Session.Env)
+func (s *Settings) SetPreviousRunMarker(orgIDOrPublicKey, keyFile string) {
+	s.Marker = server.NewFirstStartMarker(s.kind.Name, orgIDOrPublicKey, keyFile, s.Session.Env)
 }
 
 // DescribePreviousRun describes any evidence that a server with an empty store has run before, or returns "". A failure to list

@@ -77,8 +77,8 @@ func AddPassphraseFlag(f *pflag.FlagSet) {
 
 const aliasAnnotation = "dcann_alias_of"
 
-// AddAlias gives a setting a second name, for the command line and for files. The alias has no environment variable.
-func AddAlias(flags *pflag.FlagSet, alias, flagName string) {
+// AddFlagAlias gives a setting a second name, for the command line and for files. The alias has no environment variable.
+func AddFlagAlias(flags *pflag.FlagSet, alias, flagName string) {
 	f := flags.VarPF(aliasValue{flags.Lookup(flagName)}, alias, "", "alias of --"+flagName)
 	program.SetEnvNames(f)
 	f.Annotations[aliasAnnotation] = []string{flagName}

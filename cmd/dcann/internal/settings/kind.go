@@ -73,7 +73,7 @@ type Role interface {
 	Reader
 	// Open opens the server's data. The data directory is already locked, and the listener is bound. The context ends when the
 	// server stops.
-	Open(context.Context, *Env) (*server.Parts, error)
+	Open(context.Context, *ServerEnv) (*server.Parts, error)
 }
 
 // StandaloneServer is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method
@@ -83,8 +83,8 @@ type StandaloneServer interface {
 	Open(context.Context, *Settings, *server.Process) (server.Server, error)
 }
 
-// Env is the argument of Role.Open: the server's settings and its HTTP runtime.
-type Env struct {
+// ServerEnv is the argument of Role.Open: the server's settings and its HTTP runtime.
+type ServerEnv struct {
 	*Settings
 	*server.HTTP
 }
@@ -164,7 +164,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	}
 
 	return server.OpenHTTPServer(ctx, p, s.Service, func(ctx context.Context, h *server.HTTP) (*server.Parts, error) {
-		parts, err := s.Role.(Role).Open(ctx, &Env{s, h})
+		parts, err := s.Role.(Role).Open(ctx, &ServerEnv{s, h})
 		if err != nil {
 			return nil, err
 		}

@@ -56,7 +56,7 @@ func (o *OrgSettings) check(s *Settings) error {
 	}
 	o.id = string(id)
 	_, keyFile := o.key()
-	s.SetMarkerFile(o.id, keyFile)
+	s.SetPreviousRunMarker(o.id, keyFile)
 	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
 		return errtag.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}

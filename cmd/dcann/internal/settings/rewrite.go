@@ -16,7 +16,7 @@ import (
 // other lines, comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. The path is used only
 // in errors.
 func ReplaceSetting(content []byte, path, settingName string, newLines []string) ([]byte, error) {
-	text, err := input.NewReader(bytes.NewReader(content)).ReadAll(path, maxConfigFile)
+	text, err := input.NewTextReader(bytes.NewReader(content)).ReadAll(path, maxConfigFile)
 	if err != nil {
 		return nil, errtag.Usage(err)
 	}

@@ -3,7 +3,7 @@ package settings
 import "testing"
 
 // ReplaceSetting rewrites one setting of a YAML file, and keeps the other settings, the comments and the line ends.
-func TestReplaceSetting(t *testing.T) {
+func TestReplaceSettingPreservesRestOfFile(t *testing.T) {
 	t.Parallel()
 
 	// Each file maps to its expected content after the "node" setting is replaced, or to "" if the replacement must fail.

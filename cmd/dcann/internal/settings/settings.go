@@ -33,9 +33,9 @@ type Settings struct {
 	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// The role may set these.
-	Marker   server.MarkerFile // see SetMarkerFile
-	Unit     Unit              // extra needs of the systemd unit, such as writable directories; set by Check
-	Warnings []string          // valid but unsafe settings, which "dcann config check" reports
+	Marker   server.FirstStartMarker // see SetPreviousRunMarker
+	Unit     Unit                    // extra needs of the systemd unit, such as writable directories; set by Check
+	Warnings []string                // valid but unsafe settings, which "dcann config check" reports
 	// Forecast returns the errors or Warnings that the server is expected to hit at its next start. Only "dcann config check"
 	// calls it.
 	Forecast func(*Settings) []error
@@ -85,7 +85,7 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 		}
 		program.SetEnvNames(flag, names...)
 	})
-	AddAlias(f, alias, address)
+	AddFlagAlias(f, alias, address)
 	return s
 }
 

@@ -154,9 +154,9 @@ func unitQuote(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
 }
 
-// QuoteUnitArgs quotes command-line arguments for a unit file. It also escapes "$", which is special in arguments but not in the
+// QuoteSystemdArgs quotes command-line arguments for a unit file. It also escapes "$", which is special in arguments but not in the
 // program's path.
-func QuoteUnitArgs(arguments ...string) string {
+func QuoteSystemdArgs(arguments ...string) string {
 	var words []string
 	for _, argument := range arguments {
 		words = append(words, strings.ReplaceAll(unitQuote(argument), "$", "$$"))

@@ -7,7 +7,7 @@ import (
 )
 
 // A generated systemd unit must not take over shared directories, and must hide the files of other dcann servers.
-func TestSystemdUnitDirectoryAccess(t *testing.T) {
+func TestSystemdUnitRestrictsAccessToDirectories(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		needs      HostRequirements

@@ -11,7 +11,7 @@ import (
 
 // A leader chooses the healthiest voter that has caught up and passes the filter, or says why there is none. The last
 // argument of healthierFilter and requestedFilter is the leader's own rank, where 0 is healthy.
-func TestChooseSuccessor(t *testing.T) {
+func TestLeaderChoosesHealthiestVoterAsSuccessor(t *testing.T) {
 	t.Parallel()
 	slowDisk := health.Faults{health.NewFault(wire.AbilityStore, wire.Impaired, "slow")}
 	healthy := candidate{name: "healthy", caughtUp: true}
@@ -44,7 +44,7 @@ func TestChooseSuccessor(t *testing.T) {
 		},
 		{
 			name:     "a shared fault",
-			answered: []candidate{slow}, accept: healthierFilter(slowDisk.Rank()),
+			answered: []candidate{slow}, accept: healthierFilter(slowDisk.Severity()),
 			want: choice{reason: errNotHealthier.Error()},
 		},
 		{

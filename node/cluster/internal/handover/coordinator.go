@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// Coordinator transfers leadership from this node to the healthiest other voter. It is safe for concurrent use.
-type Coordinator struct {
+// LeadershipTransferrer transfers leadership from this node to the healthiest other voter. It is safe for concurrent use.
+type LeadershipTransferrer struct {
 	Name            string // this node's name
 	ElectionTimeout time.Duration
 	CatchUpTimeout  time.Duration // how long to wait for a successor that is behind
@@ -21,7 +21,7 @@ type Coordinator struct {
 	Raft        TransferRaft
 	AddressOf   func(name string) (address string, known bool)
 	Health      Health
-	Contacts    Contacts
+	Contacts    VoterConnectivity
 	Clocks      Clocks
 	Replication Replication
 	Transfers   *TransferWatchdog
@@ -29,18 +29,18 @@ type Coordinator struct {
 
 // TransferToBest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than this
 // node. A leader calls it before it shuts down or leaves the cluster.
-func (c *Coordinator) TransferToBest(ctx context.Context) error {
+func (c *LeadershipTransferrer) TransferToBest(ctx context.Context) error {
 	return c.transfer(ctx, func(candidate) error { return nil })
 }
 
 // TransferOnRequest transfers leadership at an operator's request, to the named voter or, if voterName is empty, to the healthiest
 // one. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
-func (c *Coordinator) TransferOnRequest(ctx context.Context, voterName string) error {
-	ownRank := c.Health.Assess().AllFaults().Rank()
+func (c *LeadershipTransferrer) TransferOnRequest(ctx context.Context, voterName string) error {
+	ownRank := c.Health.Assess().AllFaults().Severity()
 	return c.transfer(ctx, requestedFilter(voterName, ownRank))
 }
 
-func (c *Coordinator) transfer(ctx context.Context, accept filter) error {
+func (c *LeadershipTransferrer) transfer(ctx context.Context, accept filter) error {
 	successor, err := c.findSuccessor(ctx, accept)
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (c *Coordinator) transfer(ctx context.Context, accept filter) error {
 
 // findSuccessor returns the name of the next leader. If an acceptable voter exists but has not caught up, it keeps polling for up
 // to CatchUpTimeout. Writes continue meanwhile.
-func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string, error) {
+func (c *LeadershipTransferrer) findSuccessor(ctx context.Context, accept filter) (string, error) {
 	commit := c.Raft.CommitIndex()
 	started := time.Now()
 
@@ -71,7 +71,7 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 
 // TransferTo transfers leadership to the named voter without checking its health. Raft is never allowed to choose the target,
 // because it might choose a dead node.
-func (c *Coordinator) TransferTo(voterName string) error {
+func (c *LeadershipTransferrer) TransferTo(voterName string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
 	defer cancel()
 

@@ -33,7 +33,7 @@ const (
 // time is zero while there is no reason to step down. The caller passes it back as dueAt in the next call. A leader mutes itself
 // only once per network fault, and hasMuted says whether it has already done so.
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
-	healthier := healthierFilter(faults.Rank())
+	healthier := healthierFilter(faults.Severity())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
 	cutOff := !poll.majorityAnswered() && faults.Has(wire.AbilityNetwork) && !hasMuted
 	if !foundHealthier && !cutOff {
@@ -61,5 +61,5 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 // The same node may win that election. To avoid an endless series of elections, the caller then sets minCommit above the commit
 // index. The node then forces another election only after a new entry has been committed.
 func electionHelps(faults health.Faults, poll pollResult, commit, minCommit uint64) bool {
-	return faults.Grade() == wire.Unable && poll.healthyMajority() && commit >= minCommit
+	return faults.OverallFitness() == wire.Unable && poll.healthyMajority() && commit >= minCommit
 }

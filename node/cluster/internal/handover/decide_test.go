@@ -25,7 +25,7 @@ func pollOf(voters int, answers ...health.Faults) pollResult {
 // A leader with a fault transfers leadership if a healthier voter responds. Otherwise, if the leader is cut off from the
 // majority, it stops its heartbeats once to force an election. Both actions wait for stepDownDelay, unless the leader's clock is
 // wrong.
-func TestDecideStepDown(t *testing.T) {
+func TestUnhealthyLeaderDecidesWhenToStepDown(t *testing.T) {
 	t.Parallel()
 	slow := faultOf(wire.AbilityStore, wire.Impaired)
 	full := faultOf(wire.AbilityStore, wire.Unable)

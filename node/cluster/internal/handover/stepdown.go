@@ -29,10 +29,10 @@ type StepDownController struct {
 	Life          *lifecycle.Lifetime
 	Raft          Raft
 	Health        Health
-	Contacts      Contacts
+	Contacts      VoterConnectivity
 	Clocks        Clocks
 	Replication   Replication
-	Coordinator   *Coordinator
+	Coordinator   *LeadershipTransferrer
 	SetClockFault func(error) // sets the error that writers get while this node leads with a wrong clock
 	Event         event.Reporter
 
@@ -87,7 +87,7 @@ func (s *StepDownController) faultsAsLeader(term uint64) health.Faults {
 
 // pollAndAct polls the other voters, and carries out the action that decideStepDown returns.
 func (s *StepDownController) pollAndAct(term uint64, faults health.Faults) {
-	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthierFilter(faults.Rank()))
+	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthierFilter(faults.Severity()))
 	now := time.Now()
 
 	next, stepDownAt := decideStepDown(faults, poll, s.mutedWhenCutOff, s.stepDownAt, now)
@@ -107,7 +107,7 @@ func (s *StepDownController) pollAndAct(term uint64, faults health.Faults) {
 
 // stepDown transfers leadership to a healthier voter. If that fails, a node that is unable to lead mutes itself.
 func (s *StepDownController) stepDown(term uint64, faults health.Faults, poll pollResult) {
-	successor, err := s.Coordinator.findSuccessor(s.Life.Context(), healthierFilter(faults.Rank()))
+	successor, err := s.Coordinator.findSuccessor(s.Life.Context(), healthierFilter(faults.Severity()))
 	if err != nil {
 		commit := s.Raft.CommitIndex()
 		if electionHelps(faults, poll, commit, s.minCommitToMute) && s.Raft.IsLeader() {
@@ -124,7 +124,7 @@ func (s *StepDownController) stepDown(term uint64, faults health.Faults, poll po
 		return
 	}
 
-	if faults.Grade() == wire.Unable {
+	if faults.OverallFitness() == wire.Unable {
 		s.mute(term, faults)
 		return
 	}

@@ -54,7 +54,7 @@ func TestWorstFaultDeterminesHealthGrade(t *testing.T) {
 		},
 	} {
 		got := assess(tt.results, tt.past, now)
-		if got.AllFaults().Grade() != tt.grade || got.AllFaults().String() != tt.reasons || got.HasOnlyClearedFaults() != tt.recovered {
+		if got.AllFaults().OverallFitness() != tt.grade || got.AllFaults().String() != tt.reasons || got.HasOnlyClearedFaults() != tt.recovered {
 			t.Errorf("%s: got %+v, want %s, %q, recovered %t", tt.name, got, tt.grade, tt.reasons, tt.recovered)
 		}
 	}
@@ -72,7 +72,7 @@ func TestFaultsAreRankedBySeverity(t *testing.T) {
 
 	ascending := []Faults{nil, {slow}, {noWitnesses}, {noKey}, {noKey, slow}, {full}, {full, noKey}, {wrongClock}, {cutOff}}
 	for i, worse := range ascending[1:] {
-		if better := ascending[i]; better.Rank() >= worse.Rank() {
+		if better := ascending[i]; better.Severity() >= worse.Severity() {
 			t.Errorf("%q does not rank better than %q", better, worse)
 		}
 	}
@@ -80,7 +80,7 @@ func TestFaultsAreRankedBySeverity(t *testing.T) {
 
 // offsetFromMajority returns how far n1's clock is ahead of the median of the voters' clocks, its own included. The offset is
 // known only if n1 and the voters with usable reports form a majority.
-func TestClockOffsetFromMajority(t *testing.T) {
+func TestClockOffsetIsMeasuredAgainstMedianOfVoters(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	behind := report.ReceivedReport{At: now, ClockAhead: -time.Minute}

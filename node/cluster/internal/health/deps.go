@@ -15,7 +15,7 @@ type Raft interface {
 	Members() raft.Configuration
 }
 
-// Caller sends RPCs to the other nodes.
-type Caller interface {
+// PeerCaller sends RPCs to the other nodes.
+type PeerCaller interface {
 	Call(ctx context.Context, name, method string, request, reply any) error
 }

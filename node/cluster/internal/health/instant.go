@@ -2,26 +2,26 @@ package health
 
 import "time"
 
-// Instant is one moment, read from both clocks of this machine. Neither clock alone measures elapsed time safely: the
+// ClockReading is one moment, read from both clocks of this machine. Neither clock alone measures elapsed time safely: the
 // monotonic clock stops while the machine is suspended, and the wall clock can be set.
-type Instant struct {
+type ClockReading struct {
 	Monotonic time.Duration // time since Clocks.MonotonicBase; may be negative
 	Wall      time.Time
 }
 
 // WallClockOffset returns the wall clock minus the monotonic clock. It is constant until the wall clock is set or the machine is
 // suspended.
-func (i Instant) WallClockOffset() time.Duration {
+func (i ClockReading) WallClockOffset() time.Duration {
 	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
 }
 
 // Since returns the time elapsed from an earlier instant to i, using whichever clock shows more. If the wall clock was set
 // forward, the result is too long. That errs on the safe side, because data then seems older than it is.
-func (i Instant) Since(earlier Instant) time.Duration {
+func (i ClockReading) Since(earlier ClockReading) time.Duration {
 	return max(i.Monotonic-earlier.Monotonic, i.Wall.Sub(earlier.Wall), 0)
 }
 
 // Minus returns the moment d before i.
-func (i Instant) Minus(d time.Duration) Instant {
-	return Instant{Monotonic: i.Monotonic - d, Wall: i.Wall.Add(-d)}
+func (i ClockReading) Minus(d time.Duration) ClockReading {
+	return ClockReading{Monotonic: i.Monotonic - d, Wall: i.Wall.Add(-d)}
 }

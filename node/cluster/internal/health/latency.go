@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// SlowThreshold is the duration above which a disk write or a signing operation is considered slow.
-const SlowThreshold = time.Second
+// SlowOperationThreshold is the duration above which a disk write or a signing operation is considered slow.
+const SlowOperationThreshold = time.Second
 
 // SlowStreakTracker tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so
 // a machine that is merely busy does not look unhealthy.
@@ -18,8 +18,8 @@ type SlowStreakTracker struct {
 	streak  time.Duration // total time of the latest consecutive slow operations
 }
 
-// Measure runs the operation and records how long it takes.
-func (l *SlowStreakTracker) Measure(operation func() error) error {
+// TimeOperation runs the operation and records how long it takes.
+func (l *SlowStreakTracker) TimeOperation(operation func() error) error {
 	started := time.Now()
 	l.mu.Lock()
 	l.started = started
@@ -36,11 +36,11 @@ func (l *SlowStreakTracker) record(took time.Duration) {
 	defer l.mu.Unlock()
 
 	l.started = time.Time{}
-	if took <= SlowThreshold {
+	if took <= SlowOperationThreshold {
 		l.streak = 0
 		return
 	}
-	l.streak += min(took, 6*SlowThreshold)
+	l.streak += min(took, 6*SlowOperationThreshold)
 }
 
 // SlowStreakDuration returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they
@@ -49,7 +49,7 @@ func (l *SlowStreakTracker) SlowStreakDuration() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if !l.started.IsZero() && time.Since(l.started) > SlowThreshold {
+	if !l.started.IsZero() && time.Since(l.started) > SlowOperationThreshold {
 		return l.streak + time.Since(l.started)
 	}
 	return l.streak

@@ -33,8 +33,8 @@ type StorageCheck struct {
 	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last offered snapshot was too large for the disk
 
 	// The previous sample. Only the Monitor's goroutine uses these fields.
-	lastWrites   raftlog.Histogram
-	lastProgress fsm.Progress
+	lastWrites   raftlog.DurationHistogram
+	lastProgress fsm.ProgressMarker
 }
 
 // Run periodically measures the free space and probes the disk, until the node closes. A standalone node skips the probe, because
@@ -49,7 +49,7 @@ func (s *StorageCheck) Run(standalone bool) {
 	}
 
 	s.Life.Repeat(ProbeInterval, func() {
-		err := s.probeLatency.Measure(probe)
+		err := s.probeLatency.TimeOperation(probe)
 		s.probeErr.Set(err)
 	})
 }
@@ -57,7 +57,7 @@ func (s *StorageCheck) Run(standalone bool) {
 // sample records the progress of the Raft log and the state machine. The Monitor calls it every SampleInterval.
 func (s *StorageCheck) sample() {
 	writes := s.Log.WriteLatencies()
-	progress := s.Machine.Progress()
+	progress := s.Machine.ProgressMarker()
 
 	if count := writes.Count - s.lastWrites.Count; count > 0 {
 		mean := (writes.Sum - s.lastWrites.Sum) / time.Duration(count)
@@ -118,7 +118,7 @@ func (s *StorageCheck) checkWritable() error {
 // checkSpeed returns an error if writes have been slow for StallTimeout, or if one hangs.
 func (s *StorageCheck) checkSpeed() error {
 	if slowFor := s.slowFor(); slowFor > s.StallTimeout {
-		return fmt.Errorf("the disk is slow: for %s, each write has taken more than %s", slowFor.Round(time.Second), SlowThreshold)
+		return fmt.Errorf("the disk is slow: for %s, each write has taken more than %s", slowFor.Round(time.Second), SlowOperationThreshold)
 	}
 	return s.CheckWriteNotStalled()
 }
@@ -135,7 +135,9 @@ func (s *StorageCheck) CheckWriteNotStalled() error {
 }
 
 // slow reports whether writes are slow now, even if that is not a fault yet.
-func (s *StorageCheck) slow() bool { return max(s.slowFor(), s.Log.StallDuration()) > SlowThreshold }
+func (s *StorageCheck) slow() bool {
+	return max(s.slowFor(), s.Log.StallDuration()) > SlowOperationThreshold
+}
 
 func (s *StorageCheck) slowFor() time.Duration {
 	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
@@ -165,7 +167,7 @@ const refusalLasts = 15 * time.Second
 // CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size next to the current state. The node then
 // cannot catch up, so the error is also reported as a health fault.
 func (s *StorageCheck) CheckRoomForSnapshot(dir string, size uint64) error {
-	needed := size + fsm.SnapshotDiskReserve
+	needed := size + fsm.SnapshotMinFreeBytes
 	free, err := s.Space.disk.Free(dir)
 	if err != nil || free >= needed {
 		s.refusal.Store(nil)

@@ -23,8 +23,8 @@ type Raft struct {
 	reloading sync.Mutex
 }
 
-// NewRaft returns a handle without an instance.
-func NewRaft() *Raft { return &Raft{started: make(chan struct{})} }
+// NewRaftHandle returns a handle without an instance.
+func NewRaftHandle() *Raft { return &Raft{started: make(chan struct{})} }
 
 // SetInstance stores the running instance and closes the Started channel. It must be called only once.
 func (r *Raft) SetInstance(instance *raft.Raft) {

@@ -66,7 +66,7 @@ func (c *StateComparer) HandleComparisonRequest(ctx context.Context, request Com
 	}
 
 	members := c.Raft.Members().Servers
-	nodes := c.collectHashes(ctx, members, HashRequest{Index: index, Full: request.Full})
+	nodes := c.collectHashes(ctx, members, StateHashRequest{Index: index, Full: request.Full})
 	reference, byMajority := referenceHash(members, nodes, c.Name)
 	referenceOwner := "the majority"
 	if !byMajority {

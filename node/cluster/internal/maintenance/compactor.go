@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// RaftLogSizeFactorWhileSendingSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower.
+// RaftLogLimitMultiplierDuringSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower.
 // After the snapshot, the follower needs the entries that follow it. If they were truncated meanwhile, the follower would need
 // another snapshot.
-const RaftLogSizeFactorWhileSendingSnapshot = 8
+const RaftLogLimitMultiplierDuringSnapshot = 8
 
 // maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
 // (freelist.go).
@@ -30,8 +30,8 @@ const (
 	shrinkRetryDelay    = 10 * time.Minute // wait after a failed rewrite
 )
 
-// Compactor truncates the Raft log and shrinks its file. It is safe for concurrent use.
-type Compactor struct {
+// RaftLogCompactor truncates the Raft log and shrinks its file. It is safe for concurrent use.
+type RaftLogCompactor struct {
 	MaxLogBytes int64         // size limit of the Raft log
 	MinFree     uint64        // the bytes that must stay free on the disk
 	MeasureFree func() uint64 // returns the free bytes on the disk
@@ -52,13 +52,13 @@ type Compactor struct {
 
 // trimIfDue truncates the Raft log if it exceeds its size limit. It trims a little extra, so that the next trim is not due at
 // once.
-func (c *Compactor) trimIfDue() {
+func (c *RaftLogCompactor) trimIfDue() {
 	size := c.Log.SizeBytes()
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().MustKeepRaftLog() || c.Retention.LowestIndexNeededInCluster() != 0
-	if sendingSnapshot && size <= RaftLogSizeFactorWhileSendingSnapshot*c.MaxLogBytes {
+	sendingSnapshot := c.Machine.SnapshotStore().MustKeepRaftLog() || c.Retention.LowestIndexNeededInCluster() != 0
+	if sendingSnapshot && size <= RaftLogLimitMultiplierDuringSnapshot*c.MaxLogBytes {
 		return
 	}
 
@@ -78,7 +78,7 @@ func (c *Compactor) trimIfDue() {
 // cause more compactions.
 //
 // Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
-func (c *Compactor) trim(keep uint64) error {
+func (c *RaftLogCompactor) trim(keep uint64) error {
 	first, last, err := c.Log.Bounds()
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (c *Compactor) trim(keep uint64) error {
 
 // Truncate deletes the oldest entries of the Raft log, and keeps the given number, but at least one. It makes Raft take a
 // snapshot, which flushes the state before any entry is deleted. The caller holds CompactionLock.
-func (c *Compactor) Truncate(entriesToKeep uint64) error {
+func (c *RaftLogCompactor) Truncate(entriesToKeep uint64) error {
 	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(entriesToKeep, 1) }); err != nil {
 		return err
 	}
@@ -108,12 +108,12 @@ func (c *Compactor) Truncate(entriesToKeep uint64) error {
 
 // truncateThrough deletes exactly the entries up to and including index. It first flushes the state if those entries are not yet
 // durable there. The caller holds CompactionLock.
-func (c *Compactor) truncateThrough(index uint64) error {
+func (c *RaftLogCompactor) truncateThrough(index uint64) error {
 	first, last, err := c.Log.Bounds()
 	if err != nil || last == 0 || first > index {
 		return err
 	}
-	if applied, _ := c.State.Applied(); index > applied || index >= last {
+	if applied, _ := c.State.AppliedIndexAndTerm(); index > applied || index >= last {
 		return fmt.Errorf("the Raft log still needs entry %d: it ends at %d, and is applied up to %d", index, last, applied)
 	}
 
@@ -131,7 +131,7 @@ func (c *Compactor) truncateThrough(index uint64) error {
 
 // verifyLog reads the whole Raft log. If an entry is damaged, verifyLog deletes that entry and all earlier ones, because this
 // node could not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
-func (c *Compactor) verifyLog(ctx context.Context) error {
+func (c *RaftLogCompactor) verifyLog(ctx context.Context) error {
 	damaged, err := c.Log.ScanForCorruption(ctx)
 	if err != nil || damaged == 0 {
 		return err
@@ -151,7 +151,7 @@ func (c *Compactor) verifyLog(ctx context.Context) error {
 }
 
 // Run calls ShrinkRaftLogFile periodically, until the node closes.
-func (c *Compactor) Run() {
+func (c *RaftLogCompactor) Run() {
 	var lastFailure time.Time
 	c.Life.Repeat(shrinkCheckInterval, func() {
 		if time.Since(lastFailure) < shrinkRetryDelay {
@@ -167,7 +167,7 @@ func (c *Compactor) Run() {
 
 // ShrinkRaftLogFile rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far
 // over its limit. It does nothing if the copy would leave less than MinFree on the disk.
-func (c *Compactor) ShrinkRaftLogFile() error {
+func (c *RaftLogCompactor) ShrinkRaftLogFile() error {
 	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.SizeBytes()) {
 		return nil
 	}
@@ -177,5 +177,5 @@ func (c *Compactor) ShrinkRaftLogFile() error {
 
 	_ = c.CompactionLock.Acquire(context.Background(), 1)
 	defer c.CompactionLock.Release(1)
-	return c.Log.Rewrite(c.Life.Context())
+	return c.Log.RewriteFile(c.Life.Context())
 }

@@ -33,7 +33,7 @@ type StateComparer struct {
 
 	Life       *lifecycle.Lifetime
 	Raft       Raft
-	Others     Caller
+	Others     PeerCaller
 	Leader     LeaderFinder
 	Hasher     *StateHasher
 	Quarantine *Quarantine
@@ -58,7 +58,7 @@ func (c *StateComparer) Run() {
 func (c *StateComparer) CompareOnce(ctx context.Context) {
 	index := c.Hasher.applied()
 	members := c.Raft.Members().Servers
-	results := c.collectHashes(ctx, members, HashRequest{Index: index})
+	results := c.collectHashes(ctx, members, StateHashRequest{Index: index})
 
 	reference, byMajority := referenceHash(members, results, c.Name)
 	if reference == "" {

@@ -37,15 +37,15 @@ type ScrubProgressStore interface {
 	SetScrubbedIndex(index uint64) error
 }
 
-// Caller sends RPCs to the other nodes. startup.Peers implements it.
-type Caller interface {
+// PeerCaller sends RPCs to the other nodes. startup.Peers implements it.
+type PeerCaller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool
 	Call(ctx context.Context, name, method string, request, reply any) error
 }
 
-// Leader provides the operations that this node has only while it is the leader.
-type Leader interface {
+// TickAppender provides the operations that this node has only while it is the leader.
+type TickAppender interface {
 	// Leading returns the current leader term, or nil if this node must not propose.
 	Leading() *lifecycle.LeaderTerm
 	// AppendTick appends a tick, which is an entry without a client's command, and returns its index once it is applied.
@@ -54,7 +54,7 @@ type Leader interface {
 
 // LeaderFinder extends Leader with helpers for requests that must reach the leader, which may be another node.
 type LeaderFinder interface {
-	Leader
+	TickAppender
 	// RetryUntilLeader repeats the callback for a limited time while it returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 	// Explain replaces a generic error with a more specific cause, if this node knows one.

@@ -21,20 +21,20 @@ import (
 // applyTimeout is how long a member may take to apply the entry at which the states are compared.
 const applyTimeout = 10 * time.Second
 
-// HashRequest asks a member for the hash of its state at a Raft index.
-type HashRequest struct {
+// StateHashRequest asks a member for the hash of its state at a Raft index.
+type StateHashRequest struct {
 	Index uint64 `cbor:"1,keyasint"`
 	Full  bool   `cbor:"2,keyasint"` // also read the whole state and Raft log from disk, to find damage
 }
 
-// HashReply is the reply to a HashRequest.
-type HashReply struct {
+// StateHashReply is the reply to a StateHashRequest.
+type StateHashReply struct {
 	Hash    string `cbor:"1,keyasint"` // hex-encoded
 	Problem string `cbor:"2,keyasint"` // damage found by a full check, if any
 }
 
 // collectHashes requests all members' hashes in parallel. The results are in the order of members.
-func (c *StateComparer) collectHashes(ctx context.Context, members []raft.Server, request HashRequest) []wire.NodeCheck {
+func (c *StateComparer) collectHashes(ctx context.Context, members []raft.Server, request StateHashRequest) []wire.NodeCheck {
 	results := make([]wire.NodeCheck, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {
@@ -45,8 +45,8 @@ func (c *StateComparer) collectHashes(ctx context.Context, members []raft.Server
 }
 
 // fetchHash requests the hash of one member, which may be this node. Any error is returned in the result's Problem field.
-func (c *StateComparer) fetchHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
-	var reply HashReply
+func (c *StateComparer) fetchHash(ctx context.Context, name string, request StateHashRequest) wire.NodeCheck {
+	var reply StateHashReply
 	var err error
 	if name == c.Name {
 		reply, err = c.Hasher.HandleHashRequest(ctx, request)
@@ -60,12 +60,12 @@ func (c *StateComparer) fetchHash(ctx context.Context, name string, request Hash
 	return wire.NodeCheck{Name: name, Hash: reply.Hash, Problem: reply.Problem}
 }
 
-// StateHasher serves this node's state hash in response to a HashRequest. It is safe for concurrent use.
+// StateHasher serves this node's state hash in response to a StateHashRequest. It is safe for concurrent use.
 type StateHasher struct {
 	Name      string // this node's name
 	State     *state.Store
 	StateDir  *fsm.Dir // nil if this node cannot install snapshots
-	Compactor *Compactor
+	Compactor *RaftLogCompactor
 	WaitIndex func(ctx context.Context, index uint64) error // waits until this node has applied the index
 
 	// ScanLock is held while a full check reads all rows of the state.
@@ -73,19 +73,19 @@ type StateHasher struct {
 }
 
 // HandleHashRequest waits until this node has applied the requested index, and returns the hash of its state at that index.
-func (h *StateHasher) HandleHashRequest(ctx context.Context, request HashRequest) (HashReply, error) {
+func (h *StateHasher) HandleHashRequest(ctx context.Context, request StateHashRequest) (StateHashReply, error) {
 	waitCtx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
 	if err := h.WaitIndex(waitCtx, request.Index); err != nil {
-		return HashReply{}, err
+		return StateHashReply{}, err
 	}
 
 	hash, known := h.hashAt(request.Index)
 	if !known {
-		return HashReply{}, peerrpc.Unavailablef("node %s no longer knows the hash of its state at index %d: try again",
+		return StateHashReply{}, peerrpc.Unavailablef("node %s no longer knows the hash of its state at index %d: try again",
 			h.Name, request.Index)
 	}
-	reply := HashReply{Hash: hash}
+	reply := StateHashReply{Hash: hash}
 
 	if request.Full {
 		stateErr := h.verifyState(ctx)
@@ -99,13 +99,13 @@ func (h *StateHasher) HandleHashRequest(ctx context.Context, request HashRequest
 
 // applied returns the index of the last entry in this node's state.
 func (h *StateHasher) applied() uint64 {
-	index, _ := h.State.Applied()
+	index, _ := h.State.AppliedIndexAndTerm()
 	return index
 }
 
 // hashAt returns the hash of this node's state at a recent index, in hex.
 func (h *StateHasher) hashAt(index uint64) (hash string, known bool) {
-	sum, known := h.State.HashAt(index)
+	sum, known := h.State.StateHashAt(index)
 	return hex.EncodeToString(sum[:]), known
 }
 

@@ -27,7 +27,7 @@ type PeriodicTasks struct {
 	StateDir       *fsm.Dir // nil if this node cannot install snapshots
 	Machine        *fsm.Machine
 	Clock          *clock.Monitor
-	Compactor      *Compactor
+	Compactor      *RaftLogCompactor
 	Quarantine     *Quarantine
 	DurableIndex   func() (uint64, error) // returns the state's durable index
 	ProbeDisk      func() error           // probes the state's disk
@@ -44,7 +44,7 @@ func (r *PeriodicTasks) Run() {
 		case <-ticker:
 		case <-r.Life.Closing():
 			return
-		case <-r.Life.Done():
+		case <-r.Life.Failed():
 			return
 		}
 

@@ -34,10 +34,10 @@ type Scrubber struct {
 	Life      *lifecycle.Lifetime
 	State     *state.Store
 	StateDir  *fsm.Dir // nil if this node makes no snapshots
-	Compactor *Compactor
+	Compactor *RaftLogCompactor
 	Retention *RaftLogRetention
 	Scrubs    ScrubProgressStore
-	Leader    Leader
+	Leader    TickAppender
 
 	// ProgressLock serialises calls of recordProgress.
 	ProgressLock *semaphore.Weighted

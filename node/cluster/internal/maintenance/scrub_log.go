@@ -76,7 +76,7 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	applied, _ := s.State.Applied()
+	applied, _ := s.State.AppliedIndexAndTerm()
 	if last == 0 { // a snapshot was installed, and no entry has followed
 		return applied, nil
 	}
@@ -124,7 +124,7 @@ func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 	if err := compactor.truncateThrough(index); err != nil {
 		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", index, err)
 	}
-	if err := compactor.Log.Rewrite(ctx); err != nil {
+	if err := compactor.Log.RewriteFile(ctx); err != nil {
 		return fmt.Errorf("cannot rewrite the Raft log: %w", err)
 	}
 

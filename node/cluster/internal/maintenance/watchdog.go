@@ -82,14 +82,14 @@ func (w *Watchdog) CheckAlive(ctx context.Context) error {
 
 	ticker := time.Tick(ProgressCheckInterval)
 
-	initial := w.Machine.Progress()
+	initial := w.Machine.ProgressMarker()
 	pending := responded // set to nil once Raft and the disk have responded
 	for pending != nil || w.Machine.IsApplying() {
 		select {
 		case <-pending:
 			pending = nil
 		case <-ticker:
-			if w.Machine.Progress() != initial || w.Machine.IsWaitingForSnapshotData() || w.State.DiskError() != nil {
+			if w.Machine.ProgressMarker() != initial || w.Machine.IsWaitingForSnapshotData() || w.State.DiskError() != nil {
 				return nil
 			}
 		case <-ctx.Done():

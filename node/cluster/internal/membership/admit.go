@@ -57,7 +57,7 @@ func (c *Changer) ReadmitAsNonvoter(ctx context.Context, nodeName string, proces
 // checkNotRunning refuses the admission if another process with data responds at the member's address. That happens when a node's
 // certificate was copied, and both the original and the copy are running.
 func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*startup.PollInterval)
+	ctx, cancel := context.WithTimeout(ctx, 10*startup.PeerPollInterval)
 	defer cancel()
 
 	var hello startup.HelloReply

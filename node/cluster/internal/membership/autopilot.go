@@ -45,9 +45,9 @@ type Autopilot struct {
 	Raft             AutopilotRaft
 	CommittedMembers CommittedMembersFunc
 	LogEnd           func() (index, term uint64) // returns this node's last Raft log entry
-	Reports          *report.Table
+	Reports          *report.LatestReports
 	Eligibility      *VoterEligibility
-	Leader           Leader
+	Leader           LeadershipView
 }
 
 // Run runs raft-autopilot whenever this node is the leader. It returns when the node closes.

@@ -20,7 +20,7 @@ func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
-	leader := &Autopilot{Settings: Settings{Name: "n1"}, RemoveDeadAfter: time.Hour, Reports: new(report.Table)}
+	leader := &Autopilot{Settings: Settings{Name: "n1"}, RemoveDeadAfter: time.Hour, Reports: new(report.LatestReports)}
 	leader.Reports.Put("n3", report.ReceivedReport{At: began})
 
 	// n3 is silent for two hours, twice RemoveDeadAfter. Only a leader that kept polling may conclude that it is dead.

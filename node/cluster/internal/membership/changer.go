@@ -62,13 +62,13 @@ type Changer struct {
 	Life     *lifecycle.Lifetime
 	Raft     ConfigurableRaft
 	Data     StoredMembers
-	Others   Caller
-	Reports  *report.Table
+	Others   PeerCaller
+	Reports  *report.LatestReports
 	Self     *OwnMembership
 	Prober   *JoinProber
-	Leader   Leader
+	Leader   LeadershipView
 	Reads    ReadBarrier
-	Handover Handover
+	Handover LeadershipTransferer
 	Overview func(context.Context) wire.Overview // fetches all members' status from the leader
 
 	// Changing is the lock that serializes membership changes on the leader.

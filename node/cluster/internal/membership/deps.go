@@ -58,16 +58,16 @@ type StoredMembers interface {
 	RecoveryRecord() (*startup.RecoveryRecord, error)
 }
 
-// Caller calls the other nodes. startup.Peers implements it.
-type Caller interface {
+// PeerCaller calls the other nodes. startup.Peers implements it.
+type PeerCaller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool
 	AddressOf(name string) (address string, known bool)
 	Call(ctx context.Context, name, method string, request, reply any) error
 }
 
-// Leader is this node's view of leadership.
-type Leader interface {
+// LeadershipView is this node's view of leadership.
+type LeadershipView interface {
 	// Leading returns the current leader term, or nil if this node must not propose.
 	Leading() *lifecycle.LeaderTerm
 	// Explain replaces a generic error with a more specific cause, if one is known.
@@ -84,8 +84,8 @@ type ReadBarrier interface {
 	ReadAsLeader(ctx context.Context) error
 }
 
-// Handover transfers leadership to another voter.
-type Handover interface {
+// LeadershipTransferer transfers leadership to another voter.
+type LeadershipTransferer interface {
 	// TransferToBest transfers leadership to the healthiest voter.
 	TransferToBest(ctx context.Context) error
 	// TransferOnRequest transfers leadership to the named voter, or to the healthiest one if name is empty. It refuses a voter

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// maxFindLeaderBackoff is the longest pause between two rounds of FindLeader.
+// maxFindLeaderBackoff is the longest pause between two rounds of RunLeaderDiscovery.
 const maxFindLeaderBackoff = 10 * time.Second
 
 // KnownNodes queries the known nodes, and discovers more nodes from their replies. startup.Peers implements it.
@@ -38,17 +38,17 @@ type Discovery struct {
 	HasRun   func() (bool, error) // reports whether this node has data from a running cluster
 	CaughtUp func() bool          // reports whether this node has applied the leader's recent commits
 	Others   KnownNodes
-	Reports  *report.Table
+	Reports  *report.LatestReports
 	Self     *OwnMembership
 	Hello    startup.HelloFunc
 }
 
-// FindLeader asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
+// RunLeaderDiscovery asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
 // returns when the node closes.
 //
 // The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn
 // the leader's name from the others first. startup.Peers remembers the names that it learns.
-func (d *Discovery) FindLeader() {
+func (d *Discovery) RunLeaderDiscovery() {
 	ctx := d.Life.Context()
 	pause := d.ElectionTimeout
 
@@ -91,9 +91,9 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 	// If a majority says that this node was removed, record the removal. Otherwise, clear a recorded removal if any voter lists
 	// this node as a member. In all other cases, such as when no voter responds, change nothing.
 	if sayRemoved >= len(voters)/2+1 {
-		d.Self.SetRemovalReported(true)
+		d.Self.SetRemovedAccordingToPeers(true)
 	} else if sayMember > 0 {
-		d.Self.SetRemovalReported(false)
+		d.Self.SetRemovedAccordingToPeers(false)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // A member can be promoted if it is not a replica, has reported within MaxSilence, and has applied the latest Raft configuration.
-func TestIsPromotable(t *testing.T) {
+func TestOnlyUpToDateMemberCanBePromoted(t *testing.T) {
 	t.Parallel()
 	const configIndex = 10
 	now := time.Now()
@@ -33,7 +33,7 @@ func TestIsPromotable(t *testing.T) {
 }
 
 // A member's promotion is blocked if it lacks a setting that the leader has, or has a fault that the leader does not.
-func TestPromotionBlockers(t *testing.T) {
+func TestMissingSettingOrNewFaultPreventsPromotion(t *testing.T) {
 	t.Parallel()
 	var plain report.Report
 	witnessed := report.Report{Settings: []string{"witnesses"}}

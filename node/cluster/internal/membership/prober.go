@@ -106,7 +106,7 @@ func helloWithRetry(ctx context.Context, prober peerrpc.AddressProber, name, add
 			lastErr = err
 		}
 
-		if !timeutil.Sleep(ctx, startup.PollInterval) {
+		if !timeutil.Sleep(ctx, startup.PeerPollInterval) {
 			return hello, lastErr
 		}
 	}

@@ -49,8 +49,8 @@ func (s *OwnMembership) RefreshRemovalStatus() {
 	s.removed.Store(s.Raft.LeaderName() == "" && s.RemovedByOwnState())
 }
 
-// SetRemovalReported records whether other nodes report that this node was removed. It logs a removal once.
-func (s *OwnMembership) SetRemovalReported(removed bool) {
+// SetRemovedAccordingToPeers records whether other nodes report that this node was removed. It logs a removal once.
+func (s *OwnMembership) SetRemovedAccordingToPeers(removed bool) {
 	wasRemoved := s.reportedRemoved.Swap(removed)
 	if !removed || wasRemoved {
 		return
@@ -67,7 +67,7 @@ func (s *OwnMembership) SetRemovalReported(removed bool) {
 // RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.
 func (s *OwnMembership) RemovedError() error {
 	return &registry.Error{
-		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: peerrpc.RetryAfter, Cause: event.ErrNodeRemoved,
+		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: peerrpc.DefaultRetryDelay, Cause: event.ErrNodeRemoved,
 	}
 }
 

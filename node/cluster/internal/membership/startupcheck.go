@@ -90,7 +90,7 @@ func (s *StartupCheck) Run() (passed bool) {
 			}
 		}
 
-		if !s.Life.Sleep(startup.PollInterval) {
+		if !s.Life.Sleep(startup.PeerPollInterval) {
 			return false
 		}
 		timeout = min(2*timeout, startup.CallTimeout)

@@ -15,7 +15,7 @@ import (
 // The cluster version may be raised only if every member, even a nonvoter, has recently reported that it supports the new
 // version. For state.VersionWithLog, each node must also have nearly built the log's Merkle tree: at most maxUnlogged entries may
 // be missing.
-func TestCheckClusterVersion(t *testing.T) {
+func TestClusterVersionCannotRiseUntilAllMembersAreReady(t *testing.T) {
 	t.Parallel()
 	const version = state.VersionWithLog
 	now := time.Now()

@@ -51,9 +51,9 @@ type CosignatureCollector struct {
 	Life             *lifecycle.Lifetime
 	State            *state.Store
 	CommittedMembers CommittedMembersFunc
-	Others           Caller
+	Others           PeerCaller
 	Objections       *WitnessObjections
-	Leader           Leader
+	Leader           LeaderAppender
 
 	trust  *proof.Trust
 	client *logsigner.WitnessClient // client for the witnesses in the trust file; nil if there are none
@@ -177,14 +177,14 @@ func (c *CosignatureCollector) waitContext(
 		for ctx.Err() == nil && c.Life.Err() == nil && c.Leader.Leading() == term {
 			waitedEnough := timeout > minWitnessWait && time.Since(started) > minWitnessWait
 			unsealedLimit := uint64(checkpoint.Size) + c.MaxUnsealed // a log position
-			if waitedEnough && c.State.NextPosition() >= unsealedLimit {
+			if waitedEnough && c.State.NextLogPosition() >= unsealedLimit {
 				return
 			}
 
 			// If the checkpoint is signed already, an objection ends the wait. If it is not signed yet, keep waiting: the witness
 			// may still send the conflicting checkpoint, which would prove the objection.
 			signed := checkpoint.Note != ""
-			if signed && len(c.Objections.Store.Active(checkpoint.Origin, client.Objections()...)) > 0 {
+			if signed && len(c.Objections.Store.BlockingObjections(checkpoint.Origin, client.Objections()...)) > 0 {
 				return
 			}
 

@@ -16,8 +16,8 @@ type Raft interface {
 	Members() raft.Configuration
 }
 
-// Caller calls the other nodes. startup.Peers implements it.
-type Caller interface {
+// PeerCaller calls the other nodes. startup.Peers implements it.
+type PeerCaller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool
 	Call(ctx context.Context, name, method string, request, reply any) error
@@ -26,8 +26,8 @@ type Caller interface {
 // CommittedMembersFunc returns the latest committed Raft configuration and its index.
 type CommittedMembersFunc func() (servers []raft.Server, index uint64)
 
-// Leader is this node in its role as the leader.
-type Leader interface {
+// LeaderAppender is this node in its role as the leader.
+type LeaderAppender interface {
 	// Leading returns the current leader term, or nil if this node must not propose.
 	Leading() *lifecycle.LeaderTerm
 	// AppendOwn appends an entry with one command, and returns its index once it is applied.

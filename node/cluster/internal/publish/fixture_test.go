@@ -51,7 +51,7 @@ func newEmptyNode(t *testing.T) *testNode {
 		noError(t, store.Close())
 	})
 
-	n := &testNode{t: t, term: &lifecycle.LeaderTerm{Term: 1}, configIndex: BootstrapIndex}
+	n := &testNode{t: t, term: &lifecycle.LeaderTerm{Term: 1}, configIndex: FirstConfigurationIndex}
 	n.Publisher = n.newPublisher(store, life)
 	return n
 }
@@ -130,7 +130,7 @@ func (n *testNode) apply(proposal state.Proposal) uint64 {
 	data, err := batch.Encode()
 	noError(n.t, err)
 
-	last, _ := n.State.Applied()
+	last, _ := n.State.AppliedIndexAndTerm()
 	results, err := n.State.ApplyBatch([]state.Entry{{Index: last + 1, Term: 1, Data: data}})
 	noError(n.t, err)
 	noError(n.t, results[0][0].Err)
@@ -148,7 +148,7 @@ func (n *testNode) wantSigned(want bool) {
 	}
 }
 
-// The next methods implement Leader, Raft and Caller.
+// The next methods implement Leader, Raft and PeerCaller.
 
 func (n *testNode) Leading() *lifecycle.LeaderTerm { return n.term }
 

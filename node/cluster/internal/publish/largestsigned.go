@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// BootstrapIndex is the Raft index of a cluster's first configuration.
-const BootstrapIndex = 1
+// FirstConfigurationIndex is the Raft index of a cluster's first configuration.
+const FirstConfigurationIndex = 1
 
 // largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. The second result is
 // false if a larger one may exist.
@@ -37,7 +37,7 @@ func (c *CosignatureCollector) largestSigned(ctx context.Context, timeline uint6
 	voters := startup.VoterNames(raft.Configuration{Servers: servers})
 
 	allAnswered := true
-	complete := configIndex == BootstrapIndex // the configuration has never changed
+	complete := configIndex == FirstConfigurationIndex // the configuration has never changed
 	for _, last := range c.askLastSigned(ctx, voters) {
 		if last == nil {
 			allAnswered = false
@@ -65,7 +65,7 @@ func (c *CosignatureCollector) askLastSigned(ctx context.Context, voters []strin
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()
 
-	index, _ := c.State.Applied()
+	index, _ := c.State.AppliedIndexAndTerm()
 	all := []*logsigner.SignedCheckpointInfo{c.LogSigner.LastSignedCheckpoint()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
 

@@ -10,7 +10,7 @@ import (
 
 // A new leader queries the voters for the largest checkpoint that any node has signed. If it trusted incomplete replies, it would
 // mistake an honest witness's larger checkpoint for evidence of a rollback.
-func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
+func TestLargestCheckpointIsUnknownUnlessAllVotersReply(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
@@ -26,15 +26,15 @@ func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
 		wantSize    int64
 		wantKnown   bool
 	}{
-		{name: "founding members", configIndex: BootstrapIndex, c: &logsigner.SignedCheckpointInfo{}, wantSize: 5, wantKnown: true},
-		{name: "a voter is down", configIndex: BootstrapIndex, wantSize: 5},
+		{name: "founding members", configIndex: FirstConfigurationIndex, c: &logsigner.SignedCheckpointInfo{}, wantSize: 5, wantKnown: true},
+		{name: "a voter is down", configIndex: FirstConfigurationIndex, wantSize: 5},
 		{name: "members changed since", configIndex: 9, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7, ConfigIndex: 8}, wantSize: 7},
 		{name: "same members", configIndex: 9, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7, ConfigIndex: 9}, wantSize: 7, wantKnown: true},
 		{name: "earlier epoch", configIndex: 9, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline - 1, Size: 7, ConfigIndex: 9}, wantSize: 5},
 		{name: "unknown configuration", configIndex: 0, c: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootHashReply{"b": {Signed: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 5, ConfigIndex: BootstrapIndex}}}
+		n.replies = map[string]RootHashReply{"b": {Signed: &logsigner.SignedCheckpointInfo{TimelineNumber: timeline, Size: 5, ConfigIndex: FirstConfigurationIndex}}}
 		if tc.c != nil {
 			n.replies["c"] = RootHashReply{Signed: tc.c}
 		}
@@ -47,12 +47,12 @@ func TestLastCheckpointQueryRequiresReplyFromEveryVoter(t *testing.T) {
 }
 
 // All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
-func TestLastCheckpointQueryFailsIfMembershipChanges(t *testing.T) {
+func TestLargestCheckpointIsUnknownAfterMembershipChange(t *testing.T) {
 	n := newTestNode(t)
 	n.replies = map[string]RootHashReply{"b": {Signed: &logsigner.SignedCheckpointInfo{}}, "c": {Signed: &logsigner.SignedCheckpointInfo{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
-		configIndex++ // the first call returns BootstrapIndex
+		configIndex++ // the first call returns FirstConfigurationIndex
 		return n.Members().Servers, configIndex
 	}
 
@@ -88,7 +88,7 @@ func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
 }
 
 // A follower signs the published checkpoint again to test its key. That must not change what it reports to later leaders.
-func TestKeySelfTestDoesNotChangeRecordedConfigIndex(t *testing.T) {
+func TestSigningAgainDoesNotChangeConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7
 	noError(t, n.publishNext())

@@ -21,7 +21,7 @@ type WitnessObjections struct {
 	LogSigner *logsigner.Signer         // nil if this node has no checkpoint key
 	Store     *logsigner.ObjectionStore // nil if LogSigner is nil
 	State     *state.Store
-	Leader    Leader
+	Leader    LeaderAppender
 
 	// ConfirmLeadership returns nil if a majority confirms that this node leads.
 	ConfirmLeadership func(ctx context.Context) error
@@ -32,7 +32,7 @@ func (o *WitnessObjections) Active() []logsigner.Objection {
 	if o.Store == nil {
 		return nil
 	}
-	return o.Store.Active(o.origin())
+	return o.Store.BlockingObjections(o.origin())
 }
 
 // Overrule dismisses a witness's unproven objection. The decision reaches the other voters before the next checkpoint is signed.
@@ -47,8 +47,8 @@ func (o *WitnessObjections) Overrule(witness string) error {
 // active objection to the log with the given origin.
 func (o *WitnessObjections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
-	combined := o.Store.Active(origin, received...)
-	stored := o.Store.Active(origin)
+	combined := o.Store.BlockingObjections(origin, received...)
+	stored := o.Store.BlockingObjections(origin)
 	if len(combined) > len(stored) {
 		// Accept a new objection only if this node still leads. Otherwise the disputed checkpoint may be a valid one from a newer
 		// leader.
@@ -60,7 +60,7 @@ func (o *WitnessObjections) check(ctx context.Context, term *lifecycle.LeaderTer
 
 	// Call Add even with nothing to store: it also retries an earlier write to disk that failed.
 	storeErr := o.Store.Add(toStore...)
-	if objection := mostSerious(o.Store.Active(origin)); objection != nil {
+	if objection := mostSerious(o.Store.BlockingObjections(origin)); objection != nil {
 		return objection
 	}
 	return storeErr

@@ -31,7 +31,7 @@ type Publisher struct {
 	Life             *lifecycle.Lifetime
 	State            *state.Store
 	CommittedMembers CommittedMembersFunc
-	Leader           Leader
+	Leader           LeaderAppender
 	RootCheck        *RootHashCheck
 	Signer           *Signer
 	Cosigner         *CosignatureCollector

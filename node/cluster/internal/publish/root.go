@@ -85,7 +85,7 @@ type RootHashCheck struct {
 	Life       *lifecycle.Lifetime
 	Raft       Raft
 	State      *state.Store
-	Others     Caller
+	Others     PeerCaller
 	Objections *WitnessObjections
 	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
 	Quarantine func(reason error)                            // stops this node because its state is corrupt
@@ -110,7 +110,7 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
-	index, _ := r.State.Applied()
+	index, _ := r.State.AppliedIndexAndTerm()
 	ownObjections := r.Objections.exchange(nil) // with nil, exchange only reads
 	request := RootHashRequest{Index: index, Objections: ownObjections}
 	voters := startup.VoterNames(r.Raft.Members())

@@ -39,7 +39,7 @@ type Sealer struct {
 	Life      *lifecycle.Lifetime
 	State     *state.Store
 	Machine   *fsm.Machine
-	Leader    Leader
+	Leader    LeaderAppender
 	Writer    Writer
 	Signer    *Signer
 	Publisher *Publisher
@@ -74,7 +74,7 @@ func (s *Sealer) Run() {
 		case <-grown:
 		case <-timer.C:
 		case <-s.Life.Closing():
-		case <-s.Life.Done():
+		case <-s.Life.Failed():
 		}
 		timer.Stop()
 
@@ -89,7 +89,7 @@ func (s *Sealer) Run() {
 func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
 	// The first entry of an empty log may enable seals, so it must end the sleep. Check for an empty log before calling
 	// NextSealTime, so that an entry that arrives between the two calls is not missed.
-	logEmpty := s.State.NextPosition() == 0
+	logEmpty := s.State.NextLogPosition() == 0
 	if _, sealsEnabled := s.State.NextSealTime(); !sealsEnabled {
 		pause = s.backfill()
 		return pause, logEmpty
@@ -179,7 +179,7 @@ func (s *Sealer) backfill() time.Duration {
 	}
 
 	wasBackfilling := s.backfilling
-	more, err := s.State.BackfillTrees()
+	more, err := s.State.BackfillMerkleTrees()
 	s.backfilling = err == nil && more
 	if s.backfilling {
 		return 0

@@ -13,7 +13,7 @@ func (w interruptingWriter) CheckSpace() error {
 	return nil
 }
 
-func TestSealerDetectsFirstEntryAppliedDuringStep(t *testing.T) {
+func TestSealerDoesNotSleepWhenFirstSealIsDue(t *testing.T) {
 	n := newEmptyNode(t)
 	n.raiseClusterVersion()
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() { n.installPolicy() }}}
@@ -33,7 +33,7 @@ func TestNewLogEntriesDoNotTriggerEarlyBackfill(t *testing.T) {
 	n := newEmptyNode(t)
 	n.installPolicy()
 	n.createPassport()
-	_, err := n.State.BackfillTrees()
+	_, err := n.State.BackfillMerkleTrees()
 	noError(t, err)
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() {}}}
 

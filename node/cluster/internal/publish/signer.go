@@ -54,7 +54,7 @@ type Signer struct {
 func (s *Signer) Fault() error {
 	if slowFor := s.latency.SlowStreakDuration(); slowFor > s.StallTimeout {
 		return fmt.Errorf("the checkpoint key is slow: for %s, each signature has taken more than %s",
-			slowFor.Round(time.Second), health.SlowThreshold)
+			slowFor.Round(time.Second), health.SlowOperationThreshold)
 	}
 	if err := cmp.Or(s.probeErr.Get(), s.signErr.Get()); err != nil {
 		return fmt.Errorf("signing fails: %w", health.StripErrorPath(err))
@@ -86,7 +86,7 @@ type timedKey struct {
 }
 
 func (k timedKey) Sign(message []byte) (signature []byte, err error) {
-	err = k.latency.Measure(func() error {
+	err = k.latency.TimeOperation(func() error {
 		signature, err = k.Signer.Sign(message)
 		return err
 	})

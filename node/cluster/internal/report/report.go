@@ -65,14 +65,14 @@ type ReceivedReport struct {
 	Skew       time.Duration // the leader's wall clock minus its monotonic clock, on arrival
 }
 
-// Table holds the latest report of each node. It is safe for concurrent use. The zero value is an empty table.
-type Table struct {
+// LatestReports holds the latest report of each node. It is safe for concurrent use. The zero value is an empty table.
+type LatestReports struct {
 	mu        sync.Mutex
 	latest    map[string]ReceivedReport
 	forgotten map[string]time.Time // the time of each node's last Forget
 }
 
-func (t *Table) Put(nodeName string, received ReceivedReport) {
+func (t *LatestReports) Put(nodeName string, received ReceivedReport) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -83,7 +83,7 @@ func (t *Table) Put(nodeName string, received ReceivedReport) {
 }
 
 // Forget drops the report of a node that has lost its data, and restarts the node's ReportingDuration timer.
-func (t *Table) Forget(nodeName string) {
+func (t *LatestReports) Forget(nodeName string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -96,7 +96,7 @@ func (t *Table) Forget(nodeName string) {
 
 // ReportingDuration returns how long a node has been reporting: the time from its last Forget to its latest report. It is 0 if there
 // is no report, and very long if Forget was never called for the node.
-func (t *Table) ReportingDuration(nodeName string) time.Duration {
+func (t *LatestReports) ReportingDuration(nodeName string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -108,7 +108,7 @@ func (t *Table) ReportingDuration(nodeName string) time.Duration {
 }
 
 // All returns a copy of the table, by node name.
-func (t *Table) All() map[string]ReceivedReport {
+func (t *LatestReports) All() map[string]ReceivedReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.latest)

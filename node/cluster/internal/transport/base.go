@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// BaseTransport is a node's underlying Raft transport, which Filter wraps.
+// BaseTransport is a node's underlying Raft transport, which FilteringTransport wraps.
 type BaseTransport struct {
 	raft.Transport
 

@@ -4,5 +4,5 @@
 // hashicorp/raft v1.7.3, and keeps a node out of elections while it must not lead. FormerMemberFilter drops messages from nodes
 // that a recovery from quorum loss left behind. ReplicationTracker tracks whether a leader's entries arrive.
 //
-// Start reading at Filter. node/cluster/DESIGN.md, "Hazards", lists each defect with its test.
+// Start reading at FilteringTransport. node/cluster/DESIGN.md, "Hazards", lists each defect with its test.
 package transport

@@ -126,7 +126,7 @@ func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesR
 // termAt returns the term of this node's entry at index. The last applied entry may be missing from the Raft log, so the state is
 // checked first.
 func (f *FormerMemberFilter) termAt(index uint64) (uint64, error) {
-	if applied, term := f.State.Applied(); applied == index {
+	if applied, term := f.State.AppliedIndexAndTerm(); applied == index {
 		return term, nil
 	}
 

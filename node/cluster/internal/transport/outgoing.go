@@ -1,6 +1,6 @@
 package transport
 
-// This file has the methods of Filter for the messages that Raft sends.
+// This file has the methods of FilteringTransport for the messages that Raft sends.
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raf
 
 // AppendEntries implements raft.Transport. It records in the ReplicationTracker whether the follower responded, for the health
 // check. It sends nothing after an unhealthy leader has muted itself, so that the followers time out and elect another leader.
-func (f *Filter) AppendEntries(
+func (f *FilteringTransport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
 ) error {
 	if f.Replication.IsMuted(request.Term) {
@@ -54,7 +54,7 @@ func (f *Filter) AppendEntries(
 //
 // Raft doubles its backoff after each failed append, up to 10 s. With this wait, a whole outage counts as one failure, and a
 // follower that returns gets its entries at once.
-func (f *Filter) waitUntilReachable(id raft.ServerID, stream *stream) {
+func (f *FilteringTransport) waitUntilReachable(id raft.ServerID, stream *stream) {
 	before := stream.heartbeats.Load()
 	for stream.heartbeats.Load() == before {
 		if !f.Life.Sleep(f.ElectionTimeout/5) || !f.replicatesTo(id, stream.term) {
@@ -64,14 +64,14 @@ func (f *Filter) waitUntilReachable(id raft.ServerID, stream *stream) {
 }
 
 // replicatesTo reports whether this node still leads in the term, and the follower is still a member.
-func (f *Filter) replicatesTo(id raft.ServerID, term uint64) bool {
+func (f *FilteringTransport) replicatesTo(id raft.ServerID, term uint64) bool {
 	<-f.Raft.Started()
 	stillLeader := f.Raft.IsLeader() && f.Raft.CurrentTerm() == term
 	return stillLeader && startup.IsMember(f.Raft.Members(), string(id))
 }
 
 // TimeoutNow implements raft.Transport. It gives up after one election timeout, because Raft refuses writes while it waits.
-func (f *Filter) TimeoutNow(
+func (f *FilteringTransport) TimeoutNow(
 	id raft.ServerID, target raft.ServerAddress, request *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse,
 ) error {
 	// The goroutine may outlive this call. The transport's own timeout ends it.
@@ -88,7 +88,7 @@ func (f *Filter) TimeoutNow(
 
 // RequestVote implements raft.Transport. It requests no votes while BoundToTerm is true. If this node were re-elected, Raft would
 // append the pending entry in the new term, although another leader may have changed the state since the entry was validated.
-func (f *Filter) RequestVote(
+func (f *FilteringTransport) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestVoteRequest, response *raft.RequestVoteResponse,
 ) error {
 	if f.BoundToTerm() {
@@ -100,7 +100,7 @@ func (f *Filter) RequestVote(
 // RequestPreVote implements raft.WithPreVote. Raft starts an election only after it has won a pre-vote, so an error here keeps
 // this node from becoming a candidate. That is intended in two cases: the node has just started and its data are not verified
 // yet, or it is unhealthy and should let healthier nodes go first.
-func (f *Filter) RequestPreVote(
+func (f *FilteringTransport) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestPreVoteRequest, response *raft.RequestPreVoteResponse,
 ) error {
 	preVoter, ok := f.Transport.(raft.WithPreVote)

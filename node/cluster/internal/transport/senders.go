@@ -17,7 +17,7 @@ import (
 //
 // The method blocks until this node takes part in Raft, because only then has this node learned which voters joined while it was
 // down.
-func (f *Filter) AcceptsSender(nodeName string) bool {
+func (f *FilteringTransport) AcceptsSender(nodeName string) bool {
 	if !f.waitForParticipation() {
 		return false
 	}
@@ -30,7 +30,7 @@ func (f *Filter) AcceptsSender(nodeName string) bool {
 }
 
 // logRefusal logs a rejected sender, once for each name.
-func (f *Filter) logRefusal(name string) {
+func (f *FilteringTransport) logRefusal(name string) {
 	// A node that has not learned of its removal keeps starting elections, which is harmless. Its messages suggest a stolen key
 	// only if they continue after removalGrace.
 	if since, ok := f.Recent.sinceMember(name); ok && since < removalGrace {

@@ -1,6 +1,6 @@
 package transport
 
-// This file has the methods of Filter that send and receive snapshots.
+// This file has the methods of FilteringTransport that send and receive snapshots.
 //
 // Raft reads a whole snapshot in its main loop, even one that it rejects or cannot store. Meanwhile the node can neither vote nor
 // lead. A transfer can take hours and cannot be resumed, so a short stall alone does not abort it. A stalled transfer is aborted
@@ -26,7 +26,7 @@ const offerInterval = time.Second
 var errReceiving = errors.New("this node is receiving a snapshot")
 
 // InstallSnapshot implements raft.Transport. It sends nothing to a follower that is down, or has no room for the snapshot.
-func (f *Filter) InstallSnapshot(
+func (f *FilteringTransport) InstallSnapshot(
 	id raft.ServerID, target raft.ServerAddress, request *raft.InstallSnapshotRequest, response *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
@@ -47,7 +47,7 @@ func (f *Filter) InstallSnapshot(
 
 // waitForRoom waits until a follower has room for the snapshot, or until this node stops replicating to it. Without this wait,
 // Raft would create a new snapshot for each retry.
-func (f *Filter) waitForRoom(id raft.ServerID, request *raft.InstallSnapshotRequest) {
+func (f *FilteringTransport) waitForRoom(id raft.ServerID, request *raft.InstallSnapshotRequest) {
 	for f.Life.Sleep(offerInterval) && f.replicatesTo(id, request.Term) {
 		if f.OfferSnapshot(string(id), request.Size) == nil {
 			return
@@ -78,7 +78,7 @@ func (s *snapshotReader) silence() time.Duration {
 
 // receiveSnapshot delivers a snapshot to Raft, and rejects other messages until Raft has finished with the snapshot. If one of
 // those messages justifies aborting a stalled transfer, receiveSnapshot aborts the transfer and returns the message unanswered.
-func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (next *raft.RPC) {
+func (f *FilteringTransport) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (next *raft.RPC) {
 	stream := &snapshotReader{source: rpc.Reader}
 	done := make(chan raft.RPCResponse, 1)
 	f.deliver(raft.RPC{Command: request, Reader: stream, RespChan: done})
@@ -117,7 +117,7 @@ func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequ
 
 // endsTransfer reports whether rpc is a reason to abort a snapshot transfer: waiting for the rest is useless, or would delay an
 // election.
-func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotRequest, stream *snapshotReader) bool {
+func (f *FilteringTransport) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotRequest, stream *snapshotReader) bool {
 	stalled := stream.silence() >= f.ElectionTimeout/2
 
 	switch request := rpc.Command.(type) {
@@ -134,8 +134,8 @@ func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotReques
 }
 
 // interruptSnapshot breaks the connection of a stalled snapshot, which makes the blocked Read fail.
-func (f *Filter) interruptSnapshot() {
-	if links, ok := f.Links.(peerrpc.Interrupter); ok {
+func (f *FilteringTransport) interruptSnapshot() {
+	if links, ok := f.Links.(peerrpc.RaftReceiveInterrupter); ok {
 		f.Event(event.SnapshotStalled, "the transfer of the state to this node has stalled: the state will be sent again")
 		links.Interrupt()
 	}
@@ -145,7 +145,7 @@ func (f *Filter) interruptSnapshot() {
 //
 // In Raft v1.7.3, such a candidate records the sender as its leader, but stays a candidate. Only a follower ever forgets its
 // leader. If the sender failed before its next message, this node would refuse all votes forever.
-func (f *Filter) followSnapshotSender(request *raft.InstallSnapshotRequest) {
+func (f *FilteringTransport) followSnapshotSender(request *raft.InstallSnapshotRequest) {
 	if f.Raft.State() != raft.Candidate || f.Raft.LeaderName() == "" {
 		return
 	}

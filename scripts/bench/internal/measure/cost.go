@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Cost holds the time, CPU time and disk writes that a node spent on a number of write operations.
-type Cost struct {
+// WriteCost holds the time, CPU time and disk writes that a node spent on a number of write operations.
+type WriteCost struct {
 	Writes       int
 	Elapsed      time.Duration
 	CPUTime      time.Duration
@@ -17,7 +17,7 @@ type Cost struct {
 	Reference    reference
 }
 
-func (c *Cost) Add(other Cost) {
+func (c *WriteCost) Add(other WriteCost) {
 	c.Writes += other.Writes
 	c.Elapsed += other.Elapsed
 	c.CPUTime += other.CPUTime
@@ -27,10 +27,10 @@ func (c *Cost) Add(other Cost) {
 }
 
 // PerWrite divides a total by the number of writes.
-func (c Cost) PerWrite(total int64) float64 { return float64(total) / float64(c.Writes) }
+func (c WriteCost) PerWrite(total int64) float64 { return float64(total) / float64(c.Writes) }
 
 // MeasureBatchWrites submits count operations in batches, and returns their cost.
-func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Cost, error) {
+func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (WriteCost, error) {
 	return n.MeasureCost(count, func() error { return n.SubmitAll(count, operation) })
 }
 
@@ -38,10 +38,10 @@ func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Cost
 //
 // Bytes are counted at write system calls, because the kernel's count of written pages overstates Bolt's small rewrites. Bytes
 // that went neither to the state's files nor to this client are attributed to the Raft log.
-func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (Cost, error) {
+func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (WriteCost, error) {
 	before, err := n.Usage()
 	if err != nil {
-		return Cost{}, err
+		return WriteCost{}, err
 	}
 
 	began := time.Now()
@@ -49,14 +49,14 @@ func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (Cost, error
 	var machine reference
 	tableBytes, ended, err := n.watchTables(sendWrites, machine.sample)
 	if err != nil {
-		return Cost{}, err
+		return WriteCost{}, err
 	}
 
 	after, err := n.Usage()
 	if err != nil {
-		return Cost{}, err
+		return WriteCost{}, err
 	}
-	c := Cost{
+	c := WriteCost{
 		Writes:       writeCount,
 		Elapsed:      ended.Sub(began),
 		CPUTime:      after.CPUTime - before.CPUTime,

@@ -7,12 +7,12 @@ const maxSeries = 5
 // RepeatUntilCostIsSteady calls measureSeries until its cost stops rising, and returns the last cost. It checks written
 // bytes as well as CPU time, because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance,
 // because compactions are few and large.
-func RepeatUntilCostIsSteady(measureSeries func() (Cost, error)) (Cost, error) {
-	var previous Cost
+func RepeatUntilCostIsSteady(measureSeries func() (WriteCost, error)) (WriteCost, error) {
+	var previous WriteCost
 	for range maxSeries {
 		c, err := measureSeries()
 		if err != nil {
-			return Cost{}, err
+			return WriteCost{}, err
 		}
 		if c.CPUTime <= previous.CPUTime*11/10 && c.TableBytes <= previous.TableBytes*5/4 {
 			return c, nil

@@ -17,9 +17,9 @@ func TestMeasurementIsRepeatedWhileCPUTimeRises(t *testing.T) {
 	}
 	for _, costs := range tests {
 		ran := 0
-		got, err := RepeatUntilCostIsSteady(func() (Cost, error) {
+		got, err := RepeatUntilCostIsSteady(func() (WriteCost, error) {
 			ran++
-			return Cost{CPUTime: costs[ran-1]}, nil
+			return WriteCost{CPUTime: costs[ran-1]}, nil
 		})
 		if err != nil || got.CPUTime != costs[len(costs)-1] {
 			t.Errorf("costs %d: got %d, %v, want the last one", costs, got.CPUTime, err)
@@ -31,9 +31,9 @@ func TestMeasurementIsRepeatedWhileCPUTimeRises(t *testing.T) {
 func TestMeasurementIsRepeatedWhileWrittenBytesRise(t *testing.T) {
 	written := []int64{100, 200, 210}
 	ran := 0
-	got, err := RepeatUntilCostIsSteady(func() (Cost, error) {
+	got, err := RepeatUntilCostIsSteady(func() (WriteCost, error) {
 		ran++
-		return Cost{CPUTime: time.Second, TableBytes: written[ran-1]}, nil
+		return WriteCost{CPUTime: time.Second, TableBytes: written[ran-1]}, nil
 	})
 	if err != nil || got.TableBytes != 210 {
 		t.Errorf("got the series with %d bytes, %v, want 210", got.TableBytes, err)

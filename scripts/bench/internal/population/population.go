@@ -138,8 +138,8 @@ func (p *Passport) sortDigests() {
 	slices.SortFunc(p.digests[:], func(a, b [43]byte) int { return bytes.Compare(a[:], b[:]) })
 }
 
-// Hash returns the hash in the passport's identifier. The state's rows are in the order of these hashes.
-func (p *Passport) Hash() [32]byte { return sha256.Sum256(p.createInput()) }
+// IDHash returns the hash in the passport's identifier. The state's rows are in the order of these hashes.
+func (p *Passport) IDHash() [32]byte { return sha256.Sum256(p.createInput()) }
 
 // Create returns the operation that creates the passport.
 func (p *Passport) Create() []byte { return p.sign(p.createInput()) }
@@ -170,7 +170,7 @@ func (p *Passport) NewRemoveStrandOperation() []byte {
 }
 
 func (p *Passport) updateMembers() string {
-	create := registry.OpIDOf(p.Hash())
+	create := registry.OpIDOf(p.IDHash())
 	id := registry.NewID(p.of.Country, create)
 	return fmt.Sprintf(`"act":"update","id":"%s","prev":"%s","seq":1,"iat":%d`, id, create, time.Now().Unix())
 }

@@ -26,14 +26,14 @@ func admin(data string) adminrpc.Client {
 	return adminrpc.Client{Server: "node", Address: "unix:" + filepath.Join(data, adminSocket)}
 }
 
-// Overview requests the cluster status from the node. The node may get the status from the leader.
-func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
-	return Overview(ctx, n.DataDir())
+// ClusterOverview requests the cluster status from the node. The node may get the status from the leader.
+func (n *Node) ClusterOverview(ctx context.Context) (wire.Overview, error) {
+	return ClusterOverview(ctx, n.DataDir())
 }
 
-// Overview requests the cluster status from the local node that uses the given data directory. The node may get the status from
+// ClusterOverview requests the cluster status from the local node that uses the given data directory. The node may get the status from
 // the leader.
-func Overview(ctx context.Context, dataDir string) (wire.Overview, error) {
+func ClusterOverview(ctx context.Context, dataDir string) (wire.Overview, error) {
 	var o wire.Overview
 	return o, admin(dataDir).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
 }
@@ -69,7 +69,7 @@ func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 		go func() {
 			ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
 			defer cancel()
-			o, err := n.Overview(ctx)
+			o, err := n.ClusterOverview(ctx)
 			answers <- said{o, err == nil}
 		}()
 	}
@@ -117,7 +117,7 @@ func (f *Fleet) missing(ctx context.Context) string {
 	}
 	ask, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	o, err := leader.Overview(ask)
+	o, err := leader.ClusterOverview(ask)
 	if err != nil {
 		return err.Error()
 	}

@@ -71,8 +71,8 @@ func syncDisk(dir string) error {
 	return errors.Join(syncFileSystem(f), f.Close())
 }
 
-// ExitUsage is dcann's exit status when it rejects its settings or its data directory.
-const ExitUsage = 2
+// UsageExitCode is dcann's exit status when it rejects its settings or its data directory.
+const UsageExitCode = 2
 
 // ExitResult is the result of a process that was started on the wrong data.
 type ExitResult struct {

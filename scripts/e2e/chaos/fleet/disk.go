@@ -114,7 +114,7 @@ func (d *disk) freeze() error {
 		return nil
 	}
 
-	cancel, err := proc.AtExit("fsfreeze", "--unfreeze", d.mount) // a process blocked on a frozen disk survives SIGKILL
+	cancel, err := proc.RunCommandAtExit("fsfreeze", "--unfreeze", d.mount) // a process blocked on a frozen disk survives SIGKILL
 	if err != nil {
 		return err
 	}

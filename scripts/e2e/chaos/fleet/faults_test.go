@@ -167,7 +167,7 @@ func TestBindMountedDiskIsWritableAfterPowerCut(t *testing.T) {
 	}
 }
 
-func TestDiskFaultInjection(t *testing.T) {
+func TestInjectedDiskFaultsAffectWrites(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	written := make(chan error, 1)

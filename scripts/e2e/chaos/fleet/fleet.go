@@ -143,8 +143,8 @@ func (f *Fleet) CutLink(from, to *Node) error { return f.wires.Cut(from.number, 
 // RestoreLink undoes CutLink.
 func (f *Fleet) RestoreLink(from, to *Node) error { return f.wires.Mend(from.number, to.number) }
 
-// Heal restores all links and disks, resumes frozen nodes, resets all clocks, and starts every node that is down.
-func (f *Fleet) Heal(ctx context.Context) error {
+// RepairAllFaults restores all links and disks, resumes frozen nodes, resets all clocks, and starts every node that is down.
+func (f *Fleet) RepairAllFaults(ctx context.Context) error {
 	var errs []error
 	for _, n := range f.nodes {
 		if f.config.Namespaces {

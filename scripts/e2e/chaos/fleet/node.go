@@ -250,15 +250,15 @@ func (n *Node) whileStopped(do func() error) error {
 	return errors.Join(err, n.spawn())
 }
 
-// PeakMemory returns the peak RAM use of the running process, in bytes.
-func (n *Node) PeakMemory() (int64, error) {
+// PeakMemoryBytes returns the peak RAM use of the running process, in bytes.
+func (n *Node) PeakMemoryBytes() (int64, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {
 		return 0, fmt.Errorf("%s does not run", n.Name)
 	}
 
-	return n.process.PeakMemory()
+	return n.process.PeakMemoryBytes()
 }
 
 // IsExitBlockedOnDisk reports whether the process is exiting, but its remaining threads are blocked on the disk in the kernel.

@@ -22,7 +22,7 @@ const auditors = 16
 // CheckAcknowledgedWrites runs after all faults are repaired. It checks that every node holds every acknowledged operation, and
 // reports missing ones to Config.Violation. It also makes a final linearizable read of each passport at each node, and appends
 // the read to the passport's history for history.Check. It returns an error if a node does not respond.
-func (l *Load) CheckAcknowledgedWrites(ctx context.Context, histories []*history.PassportHistory) error {
+func (l *Workload) CheckAcknowledgedWrites(ctx context.Context, histories []*history.PassportHistory) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
 	for _, s := range histories {
@@ -39,7 +39,7 @@ func (l *Load) CheckAcknowledgedWrites(ctx context.Context, histories []*history
 // auditor is the client number under which CheckAcknowledgedWrites records its final reads.
 const auditor = 1 << 20
 
-func (l *Load) audit(ctx context.Context, s *history.PassportHistory) error {
+func (l *Workload) audit(ctx context.Context, s *history.PassportHistory) error {
 	acked := s.AckedOperations()
 	for _, n := range l.config.Nodes {
 		ops, err := l.caller.history(ctx, n, s.ID)
@@ -55,7 +55,7 @@ func (l *Load) audit(ctx context.Context, s *history.PassportHistory) error {
 			}
 		}
 
-		e := history.Event{Client: auditor}
+		e := history.RequestEvent{Client: auditor}
 		err = l.lastRead(ctx, n, s, &e)
 		if err != nil {
 			return err
@@ -66,9 +66,9 @@ func (l *Load) audit(ctx context.Context, s *history.PassportHistory) error {
 }
 
 // lastRead makes one linearizable read. It retries, since a busy node may reject requests for a while.
-func (l *Load) lastRead(ctx context.Context, n Node, s *history.PassportHistory, e *history.Event) error {
+func (l *Workload) lastRead(ctx context.Context, n Node, s *history.PassportHistory, e *history.RequestEvent) error {
 	for range 5 {
-		*e = history.Event{Client: auditor}
+		*e = history.RequestEvent{Client: auditor}
 		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)
 		if broken, ok := errors.AsType[*invalidResponse](err); ok {
 			l.config.Violation(history.Violation{Kind: history.InvalidResponse, ID: s.ID, Detail: broken.detail})

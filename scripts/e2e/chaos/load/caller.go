@@ -67,7 +67,7 @@ func (c *caller) skew() time.Duration {
 }
 
 // submit sends an operation, and records the call in e.
-func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *history.Event) error {
+func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *history.RequestEvent) error {
 	e.Action = history.Submit
 	e.Op = op.Name
 	e.Prev = op.Prev
@@ -88,7 +88,7 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 
 // read fetches a record, and records the call in e.
 func (c *caller) read(
-	ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.Event,
+	ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.RequestEvent,
 ) error {
 	e.Action = history.Read
 	e.Level = consistency
@@ -114,7 +114,7 @@ func (c *caller) read(
 
 // history returns all of a record's operations that node n holds.
 func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[registry.OpID]wire.HistoryEntry, error) {
-	var e history.Event
+	var e history.RequestEvent
 	var page wire.History
 	path := wire.HistoryPath(id, nil, wire.MaxPage) + "&" + wire.ParamConsistency + "=" + string(wire.Stale)
 	if err := c.call(ctx, http.MethodGet, n, path, nil, &e, &page); err != nil {
@@ -139,7 +139,7 @@ const maxResponseBytes = 4 << 20
 
 // call sends one request, and records it in e. The error is errNotSent, an *invalidResponse or nil: every other failure is
 // recorded in e.Outcome.
-func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.Event, answer any) error {
+func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.RequestEvent, answer any) error {
 	e.Node = n.Name
 	e.Staleness = history.NoStaleness
 	e.Call = c.now()

@@ -33,7 +33,7 @@ func (c *counts) add(n *int) {
 	*n++
 }
 
-func (c *counts) event(e *history.Event) {
+func (c *counts) event(e *history.RequestEvent) {
 	what := string(e.Level)
 	if e.Action == history.Submit {
 		what = "write"

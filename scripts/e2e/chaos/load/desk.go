@@ -35,7 +35,7 @@ type file struct {
 	mu     sync.Mutex
 	busy   int // calls in flight for this passport
 	closed bool
-	events []history.Event
+	events []history.RequestEvent
 	// head and seq identify the newest operation that any client has seen. The create has seq 0.
 	exists bool
 	head   registry.OpID
@@ -45,7 +45,7 @@ type file struct {
 
 // desk is a small group of clients that compete for one passport at a time.
 type desk struct {
-	load   *Load
+	load   *Workload
 	first  int           // number of its first client; the probes are numbered after the clients
 	probes chan struct{} // semaphore: one element for each probe in flight
 
@@ -87,7 +87,7 @@ func (f *file) enter(now time.Duration) bool {
 
 // leave ends a call and records its event, if e is not nil. After the last call on a closed passport, it returns the finished
 // history.
-func (f *file) leave(e *history.Event) *history.PassportHistory {
+func (f *file) leave(e *history.RequestEvent) *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if e != nil {
@@ -101,7 +101,7 @@ func (f *file) leave(e *history.Event) *history.PassportHistory {
 	return &history.PassportHistory{ID: f.holder.create.ID, Events: f.events}
 }
 
-func (f *file) learn(e *history.Event) {
+func (f *file) learn(e *history.RequestEvent) {
 	head := e.Head
 	if e.Action == history.Submit {
 		head = e.Op
@@ -153,7 +153,7 @@ func (c *client) run(ctx context.Context) error {
 			c.pending = nil
 		}
 
-		e := &history.Event{Client: c.number}
+		e := &history.RequestEvent{Client: c.number}
 		err = c.act(ctx, f, e)
 		var broken *invalidResponse
 		switch {
@@ -175,7 +175,7 @@ func (c *client) run(ctx context.Context) error {
 	return nil
 }
 
-func (d *desk) leave(f *file, e *history.Event) {
+func (d *desk) leave(f *file, e *history.RequestEvent) {
 	if e != nil {
 		d.load.count.event(e)
 	}
@@ -205,7 +205,7 @@ func (c *client) probe(f *file) {
 		defer func() { <-d.probes }()
 		ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 		defer cancel()
-		e := &history.Event{Client: number}
+		e := &history.RequestEvent{Client: number}
 		err := d.load.caller.read(ctx, n, f.holder.create.ID, wire.Linearizable, 0, e)
 		var broken *invalidResponse
 		switch {
@@ -220,7 +220,7 @@ func (c *client) probe(f *file) {
 }
 
 // act makes one call of a random kind.
-func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
+func (c *client) act(ctx context.Context, f *file, e *history.RequestEvent) error {
 	l := c.desk.load
 	n := l.node(c.random)
 	f.mu.Lock()
@@ -251,7 +251,7 @@ func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
 	return c.read(ctx, n, f, e)
 }
 
-func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *history.Event) error {
+func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *history.RequestEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	err := c.desk.load.caller.submit(ctx, n, op, e)
@@ -267,7 +267,7 @@ func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	return err
 }
 
-func (c *client) read(ctx context.Context, n Node, f *file, e *history.Event) error {
+func (c *client) read(ctx context.Context, n Node, f *file, e *history.RequestEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	consistency := wire.Linearizable

@@ -28,8 +28,8 @@ type Config struct {
 	Violation func(history.Violation)
 }
 
-// Load runs all the clients. Create it with New, and call Run once.
-type Load struct {
+// Workload runs all the clients. Create it with New, and call Run once.
+type Workload struct {
 	config Config
 	caller *caller
 	pace   *pace
@@ -39,8 +39,8 @@ type Load struct {
 }
 
 // New makes the clients. They send nothing before Run.
-func New(c Config) *Load {
-	l := &Load{config: c, caller: newCaller(c.Nodes, c.Start), pace: newPace(c.Rate)}
+func New(c Config) *Workload {
+	l := &Workload{config: c, caller: newCaller(c.Nodes, c.Start), pace: newPace(c.Rate)}
 	for i := range c.Desks {
 		l.desks = append(l.desks, &desk{load: l, first: i * (clientsPerDesk + probesPerDesk), probes: make(chan struct{}, probesPerDesk)})
 	}
@@ -49,7 +49,7 @@ func New(c Config) *Load {
 
 // Run runs the clients until ctx is done. It returns after all calls have ended and the last histories have been passed to
 // Config.Done.
-func (l *Load) Run(ctx context.Context) error {
+func (l *Workload) Run(ctx context.Context) error {
 	pacing, stop := context.WithCancel(context.Background())
 	var paced sync.WaitGroup
 	paced.Go(func() { l.pace.run(pacing) })
@@ -83,14 +83,14 @@ func (l *Load) Run(ctx context.Context) error {
 }
 
 // Stats returns what the clients have done so far.
-func (l *Load) Stats() Stats { return l.count.snapshot() }
+func (l *Workload) Stats() Stats { return l.count.snapshot() }
 
 // A node is crowded if it has more than this many requests in flight. Clients then usually choose another node.
 const crowded = 12
 
 // node picks a random node, but usually avoids one with many requests in flight. Otherwise all clients would soon be blocked on a
 // stalled node.
-func (l *Load) node(r *rand.Rand) Node {
+func (l *Workload) node(r *rand.Rand) Node {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if l.caller.waiting(n) > crowded && r.IntN(5) > 0 {
 		n = l.config.Nodes[r.IntN(len(l.config.Nodes))]
@@ -99,7 +99,7 @@ func (l *Load) node(r *rand.Rand) Node {
 }
 
 // slowest picks the node with the most requests in flight, or a random node one time in four.
-func (l *Load) slowest(r *rand.Rand) Node {
+func (l *Workload) slowest(r *rand.Rand) Node {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if r.IntN(4) == 0 {
 		return n

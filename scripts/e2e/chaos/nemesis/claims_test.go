@@ -13,7 +13,7 @@ import (
 
 // A goroutine that injects faults first claims its nodes. To preserve a quorum, at most one voter may be claimed at a time,
 // unless one goroutine claims all nodes. The replica is exempt.
-func TestAtMostOneVoterIsClaimedForFaults(t *testing.T) {
+func TestOnlyOneVoterIsDisruptedAtOnce(t *testing.T) {
 	t.Parallel()
 	nodes := []*fleet.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Replica: true}}
 	c := newClaims()

@@ -120,8 +120,8 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 // expectDataRejected checks that n refused to start on the owner node's data, and that its error message names the owner.
 // Otherwise it reports a violation.
 func (l *lane) expectDataRejected(n, owner *fleet.Node, end fleet.ExitResult) {
-	if end.Code != fleet.ExitUsage || !strings.Contains(end.LastError(), "node "+owner.Name) {
+	if end.Code != fleet.UsageExitCode || !strings.Contains(end.LastError(), "node "+owner.Name) {
 		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(
-			"%s was started on the data of %s: expected exit status %d and an error that names %s: %s", n.Name, owner.Name, fleet.ExitUsage, owner.Name, end)})
+			"%s was started on the data of %s: expected exit status %d and an error that names %s: %s", n.Name, owner.Name, fleet.UsageExitCode, owner.Name, end)})
 	}
 }

@@ -70,7 +70,7 @@ func diskLost(ctx context.Context, l *lane) error {
 
 // votes returns nil if the leader reports n as a healthy voter.
 func votes(ctx context.Context, leader, n *fleet.Node) error {
-	o, err := leader.Overview(ctx)
+	o, err := leader.ClusterOverview(ctx)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func remove(ctx context.Context, leader, n *fleet.Node) error {
 		return nil
 	}
 
-	o, err := leader.Overview(ctx)
+	o, err := leader.ClusterOverview(ctx)
 	if err != nil || o.Leader != leader.Name {
 		return failed
 	}

@@ -1,4 +1,4 @@
-// The wallet's main journey in WebKit, against the demo that TestWalletJourneyInWebKit has started.
+// The wallet's main journey in WebKit, against the demo that TestBrowserWalletWorksInWebKit has started.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readdirSync, rmSync } from 'node:fs'

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the attestor server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "attestor", OrgSetting: "attestor", DefaultAddress: "127.0.0.1:7460", Grace: 10 * time.Second,
-	StorePattern: accountsFile, New: func() settings.Role { return orgrole.NewWithSigningKeyCheck(new(role)) }}
+	StorePattern: accountsFile, New: func() settings.Role { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -198,7 +198,7 @@ func (r *role) Load(s *settings.Settings) (err error) {
 }
 
 func (r *role) readSecret() (string, error) {
-	text, err := program.ReadText(r.SecretFile, 4<<10)
+	text, err := program.ReadTextFile(r.SecretFile, 4<<10)
 	if err == nil {
 		err = input.CheckUTF8(text)
 	}
@@ -226,7 +226,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	return u, nil
 }
 
-func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks, error) {
+func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.AppHooks, error) {
 	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 // readClientKey reads the key for private_key_jwt client authentication. It accepts a key made by "dcann key new", or an RSA key,
 // which some identity providers require.
 func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
-	text, _ := program.ReadText(file, 16<<10) // ReadKey below reports read errors
+	text, _ := program.ReadTextFile(file, 16<<10) // ReadKey below reports read errors
 	if key, isRSA := parseKey(text).(*rsa.PrivateKey); isRSA {
 		if key.N.BitLen() < 2048 {
 			return nil, fmt.Errorf("the RSA key in %s has %d bits: expected at least 2048", file, key.N.BitLen())

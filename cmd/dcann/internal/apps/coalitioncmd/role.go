@@ -37,7 +37,7 @@ import (
 
 // Kind describes the coalition server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddress: "127.0.0.1:7470", Grace: 10 * time.Second,
-	StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewWithSigningKeyCheck(new(role)) }}
+	StorePattern: rowsFile, New: func() settings.Role { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
@@ -96,7 +96,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 }
 
 func (r *role) Load(*settings.Settings) error {
-	text, err := program.ReadJSON(r.Questions, 4*compare.MaxQuestionsSize)
+	text, err := program.ReadJSONFile(r.Questions, 4*compare.MaxQuestionsSize)
 	if err == nil {
 		r.config.Questions, err = parseQuestions(text)
 	}
@@ -124,7 +124,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 	return prefix + strings.TrimPrefix(name, prefix), err
 }
 
-func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks, error) {
+func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.AppHooks, error) {
 	transport, err := env.Session.Network().Transport()
 	if !r.AllowPrivate { // between test countries, package company allows localhost anyway
 		transport, err = env.Session.Network().PublicOnlyTransport()
@@ -151,11 +151,11 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 		return nil, errors.Join(err, rows.Close())
 	}
 
-	env.Metrics.MustRegister(metric.CollectorFunc(func(s metric.Scrape) { collect(s, c.Status()) }))
+	env.Metrics.MustRegister(metric.CollectorFunc(func(s metric.SampleWriter) { collect(s, c.Status()) }))
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathStatus, adminrpc.JSONHandler(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
 	admin.Handle("POST "+pathPoll, adminrpc.JSONHandler(func(r *http.Request) (coalition.Status, error) {
-		err := c.PollNow(r.Context())
+		err := c.PollGatesNow(r.Context())
 		return c.Status(), err
 	}))
 	admin.Handle("POST "+pathPublish, adminrpc.JSONHandler(func(r *http.Request) (*coalition.TallyResult, error) {
@@ -172,7 +172,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks,
 }
 
 // collect reports the coalition's status as Prometheus metrics.
-func collect(s metric.Scrape, status coalition.Status) {
+func collect(s metric.SampleWriter, status coalition.Status) {
 	failing := 0
 	for _, gate := range status.Gates {
 		if gate.Problem != "" {

@@ -107,7 +107,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	case f.Changed("pay") && len(pay) != 3:
 		return ask, errtag.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
 	case f.Changed("pay"):
-		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.NormaliseAmount(pay[0]),
+		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.NormaliseDecimalComma(pay[0]),
 			Currency: strings.ToUpper(input.TrimSpaceAndQuotes(pay[1])), Per: input.NormaliseDays(strings.ToLower(pay[2]))}
 	case f.Changed("discount"):
 		ask.Consideration = &grant.Consideration{Kind: "discount", Percent: r.discount}
@@ -117,7 +117,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	case f.Changed("terms") != f.Changed("terms-file"):
 		return ask, errtag.Usagef("--terms and --terms-file must be used together")
 	case f.Changed("terms"):
-		text, err := program.ReadAtMost(r.termsFile, 32<<20)
+		text, err := program.ReadRawFile(r.termsFile, 32<<20)
 		ask.Terms = &grant.Terms{URI: r.terms, S256: registry.DigestOf(sha256.Sum256(text))}
 		return ask, err
 	}

@@ -73,7 +73,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 		return err
 	}
 
-	transport, err := a.session.Network().VaultTransport(a.private)
+	transport, err := a.session.Network().StrictGateTransport(a.private)
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 // replaced during the call, its successor is appended to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
-	saved, err := program.ReadText(file, program.MaxGrantFileSize)
+	saved, err := program.ReadTextFile(file, program.MaxGrantFileSize)
 	if err != nil {
 		return err
 	}

@@ -137,7 +137,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	}
 	defer answer.Body.Close()
 
-	return s.PrintContent(answer.Body)
+	return s.PrintUntrustedContent(answer.Body)
 }
 
 // asUnreachable gives a network error the reason vault.Unreachable, unless it already has a reason.

@@ -144,7 +144,7 @@ func readRecords(ctx context.Context, s *program.Session, sh shape.Shape, file s
 	if file == "-" {
 		text, err = s.ReadStdin(ctx, "standard input", maxAppended)
 	} else {
-		text, err = program.ReadText(file, maxAppended)
+		text, err = program.ReadTextFile(file, maxAppended)
 	}
 	if err != nil {
 		return nil, err

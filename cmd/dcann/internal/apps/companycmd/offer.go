@@ -98,14 +98,14 @@ Existing grants, and your promises in them, stay in force.`,
 }
 
 func runOfferWithdraw(opts *offerWithdrawOptions) error {
-	return editExistingOffers(opts.session, opts.file, func(f *offers.File) error { return f.Withdraw(opts.ids) })
+	return editExistingOffers(opts.session, opts.file, func(f *offers.File) error { return f.WithdrawOffers(opts.ids) })
 }
 
 // editOffers edits a file of offers, and lists the result.
 func editOffers(s *program.Session, path string, edit func(*offers.File) error) error {
 	f, err := offers.EditFile(path, edit)
 	switch _, unusable := errors.AsType[offers.FileError](err); {
-	case errors.Is(err, offers.ErrFull):
+	case errors.Is(err, offers.ErrTooManyOffers):
 		return errtag.Usagef("%w: remove an offer first, with dcann offer withdraw", err)
 	case unusable:
 		return errtag.Usagef("--file: %w", err)
@@ -163,7 +163,7 @@ func showOfferLines(session *program.Session, lines []grant.OfferLine) error {
 		list = append(list, s)
 	}
 
-	return render.ShowTable(session, list, "ID\tSTATUS\tUNTIL\tGIVES\tTITLE", func(s shownOffer) []string {
+	return render.PrintTableOrJSON(session, list, "ID\tSTATUS\tUNTIL\tGIVES\tTITLE", func(s shownOffer) []string {
 		if s.ID == "" {
 			return []string{fmt.Sprintf("line %d", s.Line), s.Status, "", "", ""}
 		}

@@ -90,7 +90,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 // tidyListing normalises the case and the spaces of the id, the title and the tags, and drops repeated tags.
 func tidyListing(l grant.Listing) grant.Listing {
 	label := func(typed string) string {
-		return strings.Join(strings.Fields(names.Fold(input.TrimSpaceAndQuotes(typed))), "-")
+		return strings.Join(strings.Fields(names.FoldForSearch(input.TrimSpaceAndQuotes(typed))), "-")
 	}
 	l.ID = label(l.ID)
 	l.Title = names.Normalize(strings.Join(strings.Fields(l.Title), " "))

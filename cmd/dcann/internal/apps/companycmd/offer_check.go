@@ -75,7 +75,7 @@ func servedOffers(ctx context.Context, s *program.Session, id registry.ID, path 
 		return party, nil, err
 	}
 	if path != "" {
-		file, err := program.ReadAtMost(path, grant.MaxOfferFile) // unmodified, as a wallet host would get it
+		file, err := program.ReadRawFile(path, grant.MaxOfferFile) // unmodified, as a wallet host would get it
 		return party, file, err
 	}
 

@@ -16,7 +16,7 @@ import (
 
 // Kind describes the connector server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
-	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewWithSigningKeyCheck(new(role)) }}
+	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.MakeServerCommand(Kind, a, &cobra.Command{

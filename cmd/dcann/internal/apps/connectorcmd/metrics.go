@@ -12,7 +12,7 @@ import (
 
 // metrics reports the connector's statistics as Prometheus metrics (docs/reference/metrics.md).
 func metrics(c *connector.Connector) metric.CollectorFunc {
-	return func(s metric.Scrape) {
+	return func(s metric.SampleWriter) {
 		l := c.Login.Stats()
 		s.Counter("dcann_connector_logins_begun_total", "Logins whose page was shown.", l.Begun)
 		ends := map[string]uint64{"signed-in": l.SignedIn, "denied": l.Denied, "refused": l.Refused, "failed": l.Failed}

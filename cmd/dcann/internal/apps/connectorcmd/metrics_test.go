@@ -43,7 +43,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		c := rogue.Must(connector.Open(t.Context(), connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.Resolver(),
 			Vaults: w.Transport, Hooks: w.Transport, Settings: connector.Settings{URL: "https://shop.example",
 				Applications: []customers.Application{{ID: "shop", Secret: "the-secret-of-the-shop-application",
-					RedirectURIs: []string{"https://shop.example/back"}, WebhookURL: receiver.URL, WebhookSecret: webhooks.NewSecret()}}}}))
+					RedirectURIs: []string{"https://shop.example/back"}, WebhookURL: receiver.URL, WebhookSecret: webhooks.NewSigningSecret()}}}}))
 		defer c.Close()
 
 		ctx, cancel := context.WithCancel(t.Context())

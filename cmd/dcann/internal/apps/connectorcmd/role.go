@@ -25,7 +25,7 @@ import (
 
 const rowsFile = "connector.db"
 
-func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHooks, err error) {
+func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (_ *orgserver.AppHooks, err error) {
 	settings.SetDefaultLogger(login.NewRateLimitedLogger(env.Log)) // zitadel/oidc logs each rejection to the default logger
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,

@@ -38,7 +38,7 @@ func (s backedUpStore) put(key string, value []byte) {
 
 func (s backedUpStore) start(data string) *rollbackCheck {
 	time.Sleep(time.Minute)
-	env := &orgrole.Env{Settings: Kind.NewSettings(&program.Session{Now: time.Now})}
+	env := &orgrole.ServerEnv{Settings: Kind.NewSettings(&program.Session{Now: time.Now})}
 	env.Server = &orgserver.Server{HTTP: &server.HTTP{Process: &server.Process{Log: slog.New(slog.DiscardHandler)}}}
 	env.Service.Data, env.Backups.Dir = data, s.dir
 	return (&role{store: s.url}).newRollbackCheck(s.t.Context(), env, s.rows, lastbackup.Open(data))

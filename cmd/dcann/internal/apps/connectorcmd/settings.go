@@ -215,7 +215,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 			return nil, fmt.Errorf("set either %s or %[1]s-file, not both", name)
 		}
 		if *file != "" {
-			saved, err := program.ReadText(*file, 4<<10)
+			saved, err := program.ReadTextFile(*file, 4<<10)
 			if err != nil {
 				return nil, fmt.Errorf("%s-file: %w", name, err)
 			}

@@ -322,7 +322,7 @@ func (l *accountList) parse(row table.Row) account {
 	a.Request.Secret = strings.ToLower(rand.Text())
 
 	profile := &a.Request.Profile
-	l.opts.profile().Apply(profile)
+	l.opts.profile().ApplyTo(profile)
 	profile.Label = row.Cell(l.table.Key)
 	profile.Plan = cmp.Or(cell("plan"), profile.Plan)
 	if quota := cell("quota"); quota != "" {

@@ -96,7 +96,7 @@ func isAbsent(path string) bool {
 // forecastHold warns if the journal is older than its backups. At its next start, the gate would then refuse to make backups, and
 // deny all access under grants.
 func (r *role) forecastHold(s *settings.Settings) []error {
-	why := admin.PredictGrantSuspension(r.adminEnv(s))
+	why := admin.GrantSuspensionReasonAtNextStart(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {
 		return nil
 	}

@@ -131,7 +131,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
 				o.Backup = "" // the main backup is fine, so do not advise an older one
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
-					o.plan.Alternative, err, gatebackups.AdviceToAvoidTestingSecondBackup)
+					o.plan.Alternative, err, gatebackups.SecondBackupHint)
 			}
 			return found, nil
 		})

@@ -79,7 +79,7 @@ func sayRemaining(s *program.Session, held []*holder.Grant) (names []grant.Name)
 	if len(held) == 0 {
 		return nil
 	}
-	s.Say("the company %s still has %s:", held[0].Company, text.Plural(len(held), "grant", "grants"))
+	s.Say("the company %s still has %s:", held[0].Company, text.CountWithNoun(len(held), "grant", "grants"))
 	for _, line := range holder.SummarizeGrants(held) {
 		s.Say("%s", line)
 	}

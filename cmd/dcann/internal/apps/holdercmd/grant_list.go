@@ -80,7 +80,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 }
 
 func showGrants(s *program.Session, list []*holder.Grant) error {
-	return render.ShowTable(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
+	return render.PrintTableOrJSON(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
 		strands := strings.Join(g.Strands, ",")
 		if len(g.Shapes) > 0 {
 			strands += " (only " + strings.Join(g.Shapes, ",") + text.PrefixIfNotEmpty(" since ", g.Since) + ")"

@@ -117,7 +117,7 @@ FILE can be - for standard input.`,
 }
 
 func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) error {
-	read := program.ReadText
+	read := program.ReadTextFile
 	if opts.file == "-" {
 		read = func(_ string, limit int) ([]byte, error) { return opts.session.ReadStdin(ctx, "the link", limit) }
 	}
@@ -162,7 +162,7 @@ func runLinkList(ctx context.Context, opts *argsOptions, p *holder.Passport) err
 		p.Links.WarnIfExpiring(l)
 	}
 
-	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.IdentityLink) []string {
+	return render.PrintTableOrJSON(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.IdentityLink) []string {
 		return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
 			attest.FormatClaims(l.Attested)}
 	})

@@ -72,7 +72,7 @@ func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
 	sent := time.Now()
 	answer, err := t.next.RoundTrip(r)
 	if err == nil {
-		t.clock.Observe(sent, answer.Header)
+		t.clock.UpdateFromResponse(sent, answer.Header)
 	}
 	return answer, err
 }
@@ -170,7 +170,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 	} else if list == nil {
 		opts.session.Say("the wallet host has no offers")
 	}
-	return render.ShowTable(opts.session, list, "OFFER\tFROM\tYOU GET\tFITS\tTITLE", func(o foundOffer) []string {
+	return render.PrintTableOrJSON(opts.session, list, "OFFER\tFROM\tYOU GET\tFITS\tTITLE", func(o foundOffer) []string {
 		return []string{o.Name, o.Company, o.Gives, strings.Join(slices.Concat(o.Wishes, o.Tags), ", "), o.Title}
 	})
 }

@@ -35,7 +35,7 @@ saves.`,
 }
 
 func runOwed(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	grants, unreached := p.Grants.HistoryFromAllVaults(ctx, opts.args...)
+	grants, unreached := p.Grants.FindIncludingEndedAtAllVaults(ctx, opts.args...)
 	if grants == nil && unreached != nil {
 		return unreached
 	}

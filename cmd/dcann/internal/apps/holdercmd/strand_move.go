@@ -135,15 +135,15 @@ func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Pas
 
 func (opts *strandMoveOptions) report(result any, moved holder.MoveResult) error {
 	return opts.session.ReportSuccess(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
-		text.Plural(len(moved.Strands), "strand", "strands"),
-		text.Plural(len(moved.Grants), "grant", "grants"))
+		text.CountWithNoun(len(moved.Strands), "strand", "strands"),
+		text.CountWithNoun(len(moved.Grants), "grant", "grants"))
 }
 
 func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
 	var all []holder.UnfinishedMove
 	var failed error
 	for _, name := range opts.strands {
-		cancelled, err := p.Moves.Cancel(ctx, name, opts.move)
+		cancelled, err := p.Moves.CancelMove(ctx, name, opts.move)
 		if err != nil {
 			failed = errors.Join(failed, err)
 			continue
@@ -157,12 +157,12 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 	if failed != nil && all == nil {
 		return failed
 	}
-	return errors.Join(failed, opts.session.ReportSuccess(all, "cancelled %s", text.Plural(len(all), "move", "moves")))
+	return errors.Join(failed, opts.session.ReportSuccess(all, "cancelled %s", text.CountWithNoun(len(all), "move", "moves")))
 }
 
 func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
 	list, unreached := p.Moves.Unfinished(ctx, opts.strands...)
-	err := render.ShowTable(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.UnfinishedMove) []string {
+	err := render.PrintTableOrJSON(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.UnfinishedMove) []string {
 		return []string{u.Strand, string(u.Stage), u.Vault, string(u.Other)}
 	})
 	return errors.Join(err, unreached, p.Vaults.CheckStrandListComplete())

@@ -182,7 +182,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 }
 
 func showItems(session *program.Session, items []vault.Item) error {
-	return render.ShowTable(session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
+	return render.PrintTableOrJSON(session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
 		if strings.HasSuffix(f.Name, "/") {
 			return []string{"", "", f.Name}
 		}
@@ -194,7 +194,7 @@ func showItems(session *program.Session, items []vault.Item) error {
 }
 
 func showStrands(session *program.Session, list []holder.Strand) error {
-	return render.ShowTable(session, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
+	return render.PrintTableOrJSON(session, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
 		return []string{s.ID, s.Vault, string(s.Visibility), classNames(s)}
 	})
 }
@@ -204,7 +204,7 @@ func classNames(s holder.Strand) string {
 }
 
 func showDeleted(s *program.Session, list []holder.TrashItem) error {
-	return render.ShowTable(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.TrashItem) []string {
+	return render.PrintTableOrJSON(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.TrashItem) []string {
 		return []string{render.FormatTime(d.Deleted.Deleted), render.FormatTime(d.Until), program.FormatBytes(d.Size), d.ID, d.Place + "/" + d.Name}
 	})
 }

@@ -73,8 +73,8 @@ func showProgress(s *program.Session, of *holder.Exporter) {
 }
 
 func contentInWords(c *holder.ExportSummary) string {
-	return fmt.Sprintf("%s has %s of %s, and %s", c.File, text.Plural(c.Files, "file", "files"),
-		text.Plural(c.Strands, "strand", "strands"), text.Plural(c.Grants, "grant", "grants"))
+	return fmt.Sprintf("%s has %s of %s, and %s", c.File, text.CountWithNoun(c.Files, "file", "files"),
+		text.CountWithNoun(c.Strands, "strand", "strands"), text.CountWithNoun(c.Grants, "grant", "grants"))
 }
 
 // copyInWords describes the age and location of the holder's last export.

@@ -55,7 +55,7 @@ type batch struct {
 // run calls copy for each file. An error that affects only one file is reported, and the batch continues. Any other error stops
 // the batch.
 func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) error) error {
-	what := text.Plural(len(b.files), "file", "files")
+	what := text.CountWithNoun(len(b.files), "file", "files")
 	if len(b.files) == 1 {
 		what = b.files[0].Name
 	}
@@ -164,11 +164,11 @@ func (b *batch) finish(verb string) error {
 	}
 
 	if unnamed {
-		b.say("%s %s; %d unchanged", verb, text.Plural(len(views)-skipped, "file", "files"), skipped)
+		b.say("%s %s; %d unchanged", verb, text.CountWithNoun(len(views)-skipped, "file", "files"), skipped)
 	}
 	err := b.session.Show(views, func(io.Writer) {})
 	if b.left > 0 {
-		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", text.Plural(b.left, "file is", "files are")))
+		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", text.CountWithNoun(b.left, "file is", "files are")))
 	}
 	return err
 }

@@ -103,7 +103,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	defer file.Body.Close()
 
 	if opts.out == "" {
-		return opts.session.PrintContent(file.Body)
+		return opts.session.PrintUntrustedContent(file.Body)
 	}
 	target, existing, err := targetOf(opts.out, path.Base(name))
 	if err != nil {
@@ -152,7 +152,7 @@ func targetOf(out, name string) (string, outfile.IfExists, error) {
 		return out, outfile.Replace, nil
 	case !info.IsDir():
 		return "", outfile.Refuse, errtag.Usagef("--out %s is not a regular file: omit --out and redirect the output", out)
-	case !hostfs.ValidName(name):
+	case !hostfs.ValidRelativePath(name):
 		return "", outfile.Refuse, fmt.Errorf("cannot write %s: %w", name, errNameInvalid)
 	}
 
@@ -165,7 +165,7 @@ type downloads struct {
 	batch
 	vault       *vault.Session
 	vaultFolder string
-	out         outfile.Folder // file names are untrusted, so no symlink may escape this directory
+	out         outfile.DownloadDir // file names are untrusted, so no symlink may escape this directory
 
 	replace  bool
 	existing map[string]outfile.IfExists // keyed by transfer.below
@@ -182,7 +182,7 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	for _, item := range items {
 		if strings.HasPrefix(norm.NFC.String(item.Name), folder) {
 			below := strings.SplitN(item.Name, "/", depth+1)[depth]
-			if !hostfs.ValidName(below) {
+			if !hostfs.ValidRelativePath(below) {
 				d.leaveOut(strand+"/"+item.Name, errNameInvalid)
 				continue
 			}
@@ -288,7 +288,7 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 	}
 
 	err = d.out.Save(name, io.TeeReader(file.Body, &d.batch), d.existing[t.below])
-	if _, ok := errors.AsType[outfile.NameError](err); ok {
+	if _, ok := errors.AsType[outfile.FileNameError](err); ok {
 		return fileError{cannotWrite(t.File, err)}
 	}
 	return err

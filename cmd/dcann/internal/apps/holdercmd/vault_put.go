@@ -267,7 +267,7 @@ func (u *uploads) confirmOverwriting(ctx context.Context) error {
 
 	first := u.files[slices.IndexFunc(u.files, func(t *transfer) bool { return stored[t].Name != "" })]
 	return cli.ConfirmLoss(ctx, u.session, "this overwrites %s, starting with %s/%s. The vault keeps no old versions",
-		text.Plural(len(stored), "file", "files"), u.strand, first.Name)
+		text.CountWithNoun(len(stored), "file", "files"), u.strand, first.Name)
 }
 
 func (u *uploads) put(ctx context.Context, t *transfer) (err error) {

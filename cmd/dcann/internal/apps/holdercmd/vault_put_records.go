@@ -44,7 +44,7 @@ func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *sour
 	}
 	return fileError{errtag.Usagef("the upload lacks %s of the stored file. To keep both, run "+
 		"dcann vault get %s/%[3]s/ --out FOLDER/%[3]s --replace, repeat the import with --out FOLDER, and upload that. "+
-		"To delete the stored records, add --replace", text.Plural(len(lacking), "record", "records"), u.strand, name.Shape)}
+		"To delete the stored records, add --replace", text.CountWithNoun(len(lacking), "record", "records"), u.strand, name.Shape)}
 }
 
 // storedIDs returns the record IDs in a file in the vault. It returns none for a damaged file, so that an upload can repair it.

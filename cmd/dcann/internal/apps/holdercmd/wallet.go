@@ -56,7 +56,7 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 
 func runWalletInit(ctx context.Context, opts *walletInitOptions) error {
 	return opts.withDevice(ctx, func(dev *holder.Device) error {
-		return dev.Init(ctx, func(s sheet.Sheet) error { return showSheet(opts.session, s, opts.file) })
+		return dev.CreateWalletAndPassport(ctx, func(s sheet.Sheet) error { return showSheet(opts.session, s, opts.file) })
 	})
 }
 
@@ -86,5 +86,5 @@ func showSheet(session *program.Session, s sheet.Sheet, file string) error {
 	}
 	session.Say("your passport was created. Print its recovery sheet, %s, and then delete that file: "+
 		"whoever has it can take over the passport", file)
-	return session.ShowIdentifier(v, "passport", string(v.ID))
+	return session.PrintIdentifier(v, "passport", string(v.ID))
 }

@@ -82,11 +82,11 @@ func runWalletExport(opts *walletExportOptions) error {
 		care = "It is not encrypted: whoever reads it has your keys"
 	}
 	if opts.file == program.StdoutPath { // nothing may follow the export on stdout, even with -o json
-		opts.session.Say("exported %s of %s. %s", text.Plural(files, "file", "files"), opts.session.Wallet, care)
+		opts.session.Say("exported %s of %s. %s", text.CountWithNoun(files, "file", "files"), opts.session.Wallet, care)
 		return nil
 	}
 	v := walletExportView{opts.file, string(opts.session.Wallet), files, !opts.plain}
-	return opts.session.ReportSuccess(v, "%s has %s of %s. %s", v.File, text.Plural(files, "file", "files"), v.Wallet, care)
+	return opts.session.ReportSuccess(v, "%s has %s of %s. %s", v.File, text.CountWithNoun(files, "file", "files"), v.Wallet, care)
 }
 
 func encryptExport(s *program.Session, content []byte) ([]byte, error) {
@@ -132,7 +132,7 @@ func runWalletImport(opts *walletImportOptions) error {
 		return program.ClassifyConfigError(err)
 	}
 	return opts.session.ReportSuccess(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
-		text.Plural(v.Files, "file", "files"))
+		text.CountWithNoun(v.Files, "file", "files"))
 }
 
 func importWallet(s *program.Session, file string) (v walletExportView, err error) {

@@ -52,7 +52,7 @@ func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet
 		return s.Write(file, []byte(text), 0o600)
 	}
 
-	text, err := program.ReadAtMost(file, sheet.MaxBytes)
+	text, err := program.ReadRawFile(file, sheet.MaxBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := program.NewFile.Check(file); err != nil {
 			return nil, errtag.Usagef("--new-sheet: %w", err)
@@ -106,5 +106,5 @@ func replaceLostSheet(ctx context.Context, opts *walletRecoverOptions, dev *hold
 		ID       registry.ID              `json:"id"`
 		NewSheet *holder.SheetReplacement `json:"newSheet"`
 	}{dev.Owner.Passport, done}
-	return opts.session.ShowIdentifier(result, "passport", string(result.ID))
+	return opts.session.PrintIdentifier(result, "passport", string(result.ID))
 }

@@ -151,7 +151,7 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOpti
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
 	} else {
-		text, err = program.ReadAtMost(arg, sheet.MaxBytes)
+		text, err = program.ReadRawFile(arg, sheet.MaxBytes)
 		if errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
 			err = errtag.Usagef("there is no such file. To type the words of your recovery sheet, " +
 				"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
@@ -229,7 +229,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		s.Say("operation %s and all later operations were undone. To see whether files were deleted, run dcann vault ls --deleted",
 			done.Undone)
 	}
-	s.Say("this wallet has the passport now, with %s", text.Plural(len(done.Strands), "strand", "strands"))
+	s.Say("this wallet has the passport now, with %s", text.CountWithNoun(len(done.Strands), "strand", "strands"))
 	if done.NewSheet != nil {
 		sayHowToKeep(s, done.NewSheet)
 	}
@@ -264,5 +264,5 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		}
 	}
 
-	return s.ShowIdentifier(done, "passport", string(done.ID))
+	return s.PrintIdentifier(done, "passport", string(done.ID))
 }

@@ -138,7 +138,7 @@ func showWishes(s *program.Session, all []offers.Wish, today time.Time) error {
 	if len(all) == 0 {
 		s.Say("you have no wishes")
 	}
-	return render.ShowTable(s, all, "WISH\tUNTIL", func(w offers.Wish) []string {
+	return render.PrintTableOrJSON(s, all, "WISH\tUNTIL", func(w offers.Wish) []string {
 		if w.Expired(today) {
 			w.Until += " (over)"
 		}

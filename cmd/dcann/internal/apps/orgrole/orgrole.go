@@ -18,26 +18,28 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is like settings.Role, for a server that an organisation runs. New and NewWithSigningKeyCheck convert it to a settings.Role.
+// Role is like settings.Role, for a server that an organisation runs. New and ToSettingsRoleWithKeyCheck convert it to a settings.Role.
 type Role interface {
 	settings.Reader
-	Open(context.Context, *Env) (*orgserver.AppHooks, error)
+	Open(context.Context, *ServerEnv) (*orgserver.AppHooks, error)
 }
 
-// Env is the argument of Role.Open: the server's settings and the orgserver.Server that hosts it.
-type Env struct {
+// ServerEnv is the argument of Role.Open: the server's settings and the orgserver.Server that hosts it.
+type ServerEnv struct {
 	*settings.Settings
 	*orgserver.Server
 }
 
-// New returns a settings.Role that opens the given role immediately.
-func New(orgRole Role) settings.Role { return &role{Role: orgRole} }
+// ToSettingsRole returns a settings.Role that opens the given role immediately.
+func ToSettingsRole(orgRole Role) settings.Role { return &role{Role: orgRole} }
 
-// NewWithSigningKeyCheck returns a settings.Role that opens the given role only once the organisation's verified record lists the
+// ToSettingsRoleWithKeyCheck returns a settings.Role that opens the given role only once the organisation's verified record lists the
 // server's signing key. Errors from orgRole.Load become usage errors.
-func NewWithSigningKeyCheck(orgRole Role) settings.Role { return &role{Role: orgRole, proved: true} }
+func ToSettingsRoleWithKeyCheck(orgRole Role) settings.Role {
+	return &role{Role: orgRole, proved: true}
+}
 
-// Unwrap returns the Role that was passed to New or NewWithSigningKeyCheck.
+// Unwrap returns the Role that was passed to ToSettingsRole or ToSettingsRoleWithKeyCheck.
 func Unwrap(r settings.Reader) Role { return r.(*role).Role }
 
 type role struct {
@@ -68,9 +70,9 @@ func (r *role) Load(s *settings.Settings) error {
 	return err
 }
 
-func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
+func (r *role) Open(ctx context.Context, env *settings.ServerEnv) (*server.Parts, error) {
 	open := func(ctx context.Context, s *orgserver.Server) (*orgserver.AppHooks, error) {
-		parts, err := r.Role.Open(ctx, &Env{env.Settings, s})
+		parts, err := r.Role.Open(ctx, &ServerEnv{env.Settings, s})
 		if err == nil && !env.OrganisationID().Country().UserAssigned() {
 			env.Marker.Write(env.Log)
 		}

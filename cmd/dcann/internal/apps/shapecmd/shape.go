@@ -51,7 +51,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 			for _, sh := range shape.All() {
 				all = append(all, viewOf(sh))
 			}
-			return render.ShowTable(s, all, "SHAPE\tCLASS\tRECORD", func(v shapeView) []string {
+			return render.PrintTableOrJSON(s, all, "SHAPE\tCLASS\tRECORD", func(v shapeView) []string {
 				return []string{v.Name, input.TermName(v.Class), v.Title}
 			})
 		},

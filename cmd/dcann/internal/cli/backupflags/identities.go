@@ -47,7 +47,7 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 	if path == "-" {
 		saved, err = input.ReadLimited(s.Stdin, "standard input", maxKeyFile)
 	} else {
-		saved, err = program.ReadAtMost(path, maxKeyFile)
+		saved, err = program.ReadRawFile(path, maxKeyFile)
 	}
 	if err != nil {
 		return nil, err

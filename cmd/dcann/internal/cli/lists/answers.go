@@ -72,9 +72,9 @@ func (resolve ResolveFunc) ResolveAll(ctx context.Context, items []Item, report 
 	})
 }
 
-// MapInOrder calls the given function for each item, with at most maxConcurrent calls running concurrently. It reports the results
+// ProcessConcurrently calls the given function for each item, with at most maxConcurrent calls running concurrently. It reports the results
 // in input order, and stops at the first error.
-func MapInOrder(ctx context.Context, items []Item, maxConcurrent int, processItem func(context.Context, Item) (ItemResult, error),
+func ProcessConcurrently(ctx context.Context, items []Item, maxConcurrent int, processItem func(context.Context, Item) (ItemResult, error),
 	report func(ItemResult) error) error {
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestOpenReportsSkippedCSVTitleLines(t *testing.T) {
+func TestSkippedCSVTitleLinesAreReported(t *testing.T) {
 	id := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
 	for text, want := range map[string]string{
 		"Anna,\nBen,ID\n":   "line 1 was skipped as a title",

@@ -29,7 +29,7 @@ type checkpointWait struct {
 
 // awaitCheckpoint blocks until a country has published its newest changes. It returns false on a timeout, or if ctx ends. It
 // returns an error only for a problem with the trust file, the root zone or the TLS settings.
-func (p *Prover) awaitCheckpoint(ctx context.Context, country registry.Country) (inTime bool, _ error) {
+func (p *VerifyingResolver) awaitCheckpoint(ctx context.Context, country registry.Country) (inTime bool, _ error) {
 	wait, err := p.beginCheckpointWait(ctx, p.trust, country)
 	if err != nil {
 		return false, err
@@ -44,7 +44,7 @@ func (p *Prover) awaitCheckpoint(ctx context.Context, country registry.Country) 
 }
 
 // beginCheckpointWait returns the wait for a country, starting it if necessary.
-func (p *Prover) beginCheckpointWait(ctx context.Context, trust resolver.Trust, country registry.Country) (*checkpointWait, error) {
+func (p *VerifyingResolver) beginCheckpointWait(ctx context.Context, trust resolver.Trust, country registry.Country) (*checkpointWait, error) {
 	if known, ok := p.CheckpointWaits.Load(country); ok {
 		return known.(*checkpointWait), nil
 	}
@@ -78,7 +78,7 @@ func (p *Prover) beginCheckpointWait(ctx context.Context, trust resolver.Trust, 
 // checkpointClient returns a client that tries one more node after every 2 s without a response. If there is only one URL, the
 // client tries it twice, because it may be a load balancer that lost the request. The second request reuses the connection, since
 // the first is often just slow.
-func (p *Prover) checkpointClient(home resolver.Registry) (*client.Client, error) {
+func (p *VerifyingResolver) checkpointClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (p *Prover) checkpointClient(home resolver.Registry) (*client.Client, error
 
 // checkpointTimeout returns how long a command waits for the newest changes to be published. In a busy country with distant
 // witnesses, that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
-func (p *Prover) checkpointTimeout(nodes int) time.Duration {
+func (p *VerifyingResolver) checkpointTimeout(nodes int) time.Duration {
 	minority := time.Duration(nodes / 2) // this many nodes may be unresponsive
 	atLeast := 3*time.Second + minority*stall.HedgeDelay
 	return max(atLeast, min(cmp.Or(p.session.Timeout, wire.MaxWait), wire.MaxWait))

@@ -32,7 +32,7 @@ const provingAtOnce = 16
 
 // NewListResolver returns a lists.ResolveFunc that verifies each record. With continueOnOutage, an outage that outlasts --retry
 // fails only that country's rows. Otherwise it aborts the list.
-func (p *Prover) NewListResolver(continueOnOutage bool) lists.ResolveFunc {
+func (p *VerifyingResolver) NewListResolver(continueOnOutage bool) lists.ResolveFunc {
 	return p.NewListResolverWithOptions(ListOptions{KeepGoing: continueOnOutage})
 }
 
@@ -44,7 +44,7 @@ type ListOptions struct {
 }
 
 // NewListResolverWithOptions is like NewListResolver, with more options.
-func (p *Prover) NewListResolverWithOptions(o ListOptions) lists.ResolveFunc {
+func (p *VerifyingResolver) NewListResolverWithOptions(o ListOptions) lists.ResolveFunc {
 	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.ItemResult, error) {
 		current := o.Published
@@ -75,13 +75,13 @@ func (p *Prover) NewListResolverWithOptions(o ListOptions) lists.ResolveFunc {
 		}
 		batch := p.Resolver.NewBatch(dids)
 		defer batch.Close()
-		return lists.MapInOrder(ctx, items, provingAtOnce,
+		return lists.ProcessConcurrently(ctx, items, provingAtOnce,
 			func(ctx context.Context, it lists.Item) (lists.ItemResult, error) { return one(ctx, batch, it) }, report)
 	}
 }
 
 // findRow looks up one row. It retries after an outage while both the failing record and its country have retry time left.
-func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
+func (p *VerifyingResolver) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
 	began := time.Now()
 
 	// Any row may depend on an unreachable country: the row's record may have moved to that country, or name a provider in it.
@@ -139,7 +139,7 @@ func outagesOf(id registry.ID, found *resolver.Result, err error) (all []outage)
 }
 
 // noteResult clears the outages of the records that a lookup verified. The result may be nil.
-func (p *Prover) noteResult(found *resolver.Result) {
+func (p *VerifyingResolver) noteResult(found *resolver.Result) {
 	if found == nil {
 		return
 	}
@@ -152,7 +152,7 @@ func (p *Prover) noteResult(found *resolver.Result) {
 
 // noteFetch implements resolver.Options.OnFetch. It clears a country's outage after any successful fetch, even one that no row is
 // still waiting for.
-func (p *Prover) noteFetch(country registry.Country, failure *resolver.Error) {
+func (p *VerifyingResolver) noteFetch(country registry.Country, failure *resolver.Error) {
 	if failure == nil {
 		p.outages.RecordSuccess(string(country), "")
 	}

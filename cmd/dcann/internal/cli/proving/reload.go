@@ -8,23 +8,23 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// NewForWatch is like NewForList, for a long-running command. The Prover reloads its trust file, as a server does.
-func NewForWatch(ctx context.Context, s *program.Session) (*Prover, error) {
+// NewForWatch is like NewForList, for a long-running command. The VerifyingResolver reloads its trust file, as a server does.
+func NewForWatch(ctx context.Context, s *program.Session) (*VerifyingResolver, error) {
 	const backoff = true
-	return newProver(ctx, &Prover{session: s, forList: true, reloads: true}, backoff, nil)
+	return newProver(ctx, &VerifyingResolver{session: s, forList: true, reloads: true}, backoff, nil)
 }
 
 // watchTrust starts reloading the trust file at path, and reports whether it did. It skips a file that cannot be read twice, such
-// as a pipe. The Prover then keeps the content that it has already read.
-func (p *Prover) watchTrust(path string, nodes trustfile.NodeURLsFunc) bool {
+// as a pipe. The VerifyingResolver then keeps the content that it has already read.
+func (p *VerifyingResolver) watchTrust(path string, nodes trustfile.NodeURLsFunc) bool {
 	if info, err := os.Stat(path); p.reloads && err == nil && info.Mode().IsRegular() {
 		p.reloaded, _ = trustfile.Open(path, nodes)
 	}
 	return p.reloaded != nil
 }
 
-// ResetForNextRound prepares p for another pass over a list. It warns once if the trust file has become unusable.
-func (p *Prover) ResetForNextRound() {
+// ResetBeforeRereadingList prepares p for another pass over a list. It warns once if the trust file has become unusable.
+func (p *VerifyingResolver) ResetBeforeRereadingList() {
 	p.CheckpointWaits.Clear()
 	if p.reloaded == nil {
 		return

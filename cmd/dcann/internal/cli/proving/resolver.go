@@ -45,16 +45,16 @@ func NewGrantSigner(org *resolver.Result, key keyring.Signer) (grant.Signer, err
 		key.File, org.ID)
 }
 
-// Prover looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for concurrent
+// VerifyingResolver looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for concurrent
 // use.
-type Prover struct {
+type VerifyingResolver struct {
 	session         *program.Session
 	Resolver        *resolver.Resolver
 	trust           resolver.Trust
-	dir             resolver.Dir       // empty without a wallet directory
-	CheckpointWaits sync.Map           // country -> *checkpointWait; for lists
-	forList         bool               // the command resolves a list
-	outages         *listretry.Tracker // for lists
+	dir             resolver.Dir             // empty without a wallet directory
+	CheckpointWaits sync.Map                 // country -> *checkpointWait; for lists
+	forList         bool                     // the command resolves a list
+	outages         *listretry.OutageTracker // for lists
 
 	reloads  bool            // the command runs until it is stopped
 	reloaded *trustfile.File // nil unless the trust file is reloaded
@@ -66,7 +66,7 @@ type Prover struct {
 
 // resolverTrust returns the trust configuration for the resolver: the root zone if there is one, and otherwise the trust file. It
 // returns cli.ErrNoTrustFile if there is neither.
-func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
+func (p *VerifyingResolver) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
 	s := p.session
 	file, err := FindTrustFile(s, "")
 	if err != nil && !errors.Is(err, cli.ErrNoTrustFile) {
@@ -95,7 +95,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 }
 
 // nodesFor implements trustfile.NodeURLsFunc. URLs in the trust file take precedence, unless --registry is on the command line.
-func (p *Prover) nodesFor(file *proof.Trust) []string {
+func (p *VerifyingResolver) nodesFor(file *proof.Trust) []string {
 	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
 	if namesNodes && !p.session.Command.Flags().Changed("registry") {
 		return nil
@@ -106,7 +106,7 @@ func (p *Prover) nodesFor(file *proof.Trust) []string {
 // followZone refreshes the root zone. While it waits, it uses the cached zone to connect to the countries of the records that
 // will be resolved first. It opens each connection with a request that names no record, and ignores the response. For a list,
 // that request also waits for the next checkpoint.
-func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
+func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.CachedZoneFollower()
 	if stored == nil {
@@ -125,19 +125,19 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 	return zone, err
 }
 
-// New returns a Prover. If the command knows which records it will resolve first, it can pass them, so that connections open
-// early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must close Prover.Resolver.
-func New(ctx context.Context, s *program.Session, firstLookups ...registry.ID) (*Prover, error) {
-	return newProver(ctx, &Prover{session: s}, false, firstLookups)
+// New returns a VerifyingResolver. If the command knows which records it will resolve first, it can pass them, so that connections open
+// early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must close VerifyingResolver.Resolver.
+func New(ctx context.Context, s *program.Session, firstLookups ...registry.ID) (*VerifyingResolver, error) {
+	return newProver(ctx, &VerifyingResolver{session: s}, false, firstLookups)
 }
 
 // NewForList is like New, for a command that calls NewListResolver. With retryWithBackoff, an unresponsive country is retried at
 // increasing intervals.
-func NewForList(ctx context.Context, s *program.Session, retryWithBackoff bool, firstLookups ...registry.ID) (*Prover, error) {
-	return newProver(ctx, &Prover{session: s, forList: true}, retryWithBackoff, firstLookups)
+func NewForList(ctx context.Context, s *program.Session, retryWithBackoff bool, firstLookups ...registry.ID) (*VerifyingResolver, error) {
+	return newProver(ctx, &VerifyingResolver{session: s, forList: true}, retryWithBackoff, firstLookups)
 }
 
-func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID) (_ *Prover, err error) {
+func newProver(ctx context.Context, p *VerifyingResolver, backoff bool, first []registry.ID) (_ *VerifyingResolver, err error) {
 	s := p.session
 	p.dir = s.ResolverDir()
 	p.outages = listretry.New(s.Retry)
@@ -158,7 +158,7 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 
 // Resolve returns a verified record, even one whose status is "gone". It waits until this record's latest changes are published,
 // but not for other records' changes. If no node responds, it retries for up to retryFor.
-func (p *Prover) Resolve(ctx context.Context, id registry.ID, retryFor time.Duration) (*resolver.Result, error) {
+func (p *VerifyingResolver) Resolve(ctx context.Context, id registry.ID, retryFor time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}
 	policy := retry.Policy{For: retryFor, First: retryPause, If: retry.IfErrorIs(resolver.Unreachable)}
@@ -176,7 +176,7 @@ var cacheUnusable = errtag.New("Check that directory's owner and free space, or 
 
 // outcome converts a lookup error into a user-facing error. The last argument says whether the result includes every acknowledged
 // write.
-func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
+func (p *VerifyingResolver) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
 		r = e.Result
@@ -208,7 +208,7 @@ func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver
 }
 
 // Show resolves and prints one record, or its DID document.
-func (p *Prover) Show(ctx context.Context, recordID string, asDIDDocument bool) error {
+func (p *VerifyingResolver) Show(ctx context.Context, recordID string, asDIDDocument bool) error {
 	id, err := program.ParseID(recordID)
 	if err != nil {
 		return err

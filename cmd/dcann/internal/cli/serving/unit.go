@@ -56,9 +56,9 @@ the user dcann, that is the default instead.`,
 		if c.Flag("user").Changed {
 			u.User = *user
 		}
-		u.Arguments = settings.QuoteUnitArgs(append(strings.Fields(words), "--config", file)...)
+		u.Arguments = settings.QuoteSystemdArgs(append(strings.Fields(words), "--config", file)...)
 		if u.Watchdog > 0 { // keep these units' own quoting style, which scripts match on
-			u.Arguments = words + " --config " + settings.QuoteUnitArgs(file)
+			u.Arguments = words + " --config " + settings.QuoteSystemdArgs(file)
 		}
 		return PrintSystemdUnit(a, u)
 	}

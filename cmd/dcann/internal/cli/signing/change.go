@@ -122,7 +122,7 @@ func (c *Change) PreviewAndConfirm(ctx context.Context, signCtx Context, d *wall
 	d.Iat = signCtx.IssuedAt
 	e := signCtx.Inventory.PreviewEffects(d.Content, d.Disclosures...)
 	needsGranted := record.Kind == registry.Passport && (e.HasUnknownStrand() || d.Record == nil)
-	if needsGranted && signCtx.Inventory.Fetch(ctx, signCtx.Client, signCtx.Key) == nil {
+	if needsGranted && signCtx.Inventory.FetchPrivateStrands(ctx, signCtx.Client, signCtx.Key) == nil {
 		e = signCtx.Inventory.PreviewEffects(d.Content)
 	}
 	if c.hasApproved(e) {

@@ -17,7 +17,7 @@ func PrintAccreditationOutcomes(s *program.Session, outcomes []accreditation.Out
 		counts[o.Result]++
 	}
 
-	err := render.ShowTable(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o accreditation.Outcome) []string {
+	err := render.PrintTableOrJSON(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o accreditation.Outcome) []string {
 		return []string{o.Result, o.Name, string(o.ID), o.Detail}
 	})
 	switch {

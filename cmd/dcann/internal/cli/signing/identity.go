@@ -11,8 +11,8 @@ import (
 const IdentityChangeAdvice = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
-// IsIdentityChange reports whether operation changes an organisation's name, LEI, jurisdiction, roles or domain.
-func IsIdentityChange(history *registry.Replay, operation registry.Content) bool {
+// ChangesOrgIdentity reports whether operation changes an organisation's name, LEI, jurisdiction, roles or domain.
+func ChangesOrgIdentity(history *registry.Replay, operation registry.Content) bool {
 	if operation.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
 		return false
 	}
@@ -28,18 +28,18 @@ func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, 
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnIfAccreditationWouldLapse calls Warn if the next operation would return an accredited organisation to pending status, and
+// WarnIfAccreditationWouldLapse calls WarnOfRisk if the next operation would return an accredited organisation to pending status, and
 // reports whether it warned. outageAdvice says how to avoid the resulting outage.
 func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Client, history *registry.Replay,
 	nextOperation registry.Content, outageAdvice string) (bool, error) {
-	if !IsIdentityChange(history, nextOperation) {
+	if !ChangesOrgIdentity(history, nextOperation) {
 		return false, nil
 	}
 	if active, err := IsAccredited(ctx, c, history.Lineage().ID); err != nil || !active {
 		return false, err
 	}
 
-	p.Warn("this ends the organisation's accreditation until the registry's operator approves the new details. "+
+	p.WarnOfRisk("this ends the organisation's accreditation until the registry's operator approves the new details. "+
 		"Meanwhile its customers' vaults cannot be found, and its grants and attestations do not count",
 		"to avoid that outage, "+outageAdvice)
 	return true, nil

@@ -184,5 +184,5 @@ func onUnsavedStrand(s *program.Session, d registry.Disclosure, cause error) err
 // PrintChangeResult prints the result of an operation on an existing record.
 func PrintChangeResult(s *program.Session, result client.Result) error {
 	s.Say("changed: operation %d of %s", result.Seq, result.ID)
-	return s.ShowIdentifier(result, "operation", string(result.Op))
+	return s.PrintIdentifier(result, "operation", string(result.Op))
 }

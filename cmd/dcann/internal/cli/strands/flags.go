@@ -35,8 +35,8 @@ func (s *Flags) AddMetadataFlags(c *cobra.Command) {
 	cli.RestrictFlagValues(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
-// HasIDProviderOrPath reports whether --id, --provider or --path is set.
-func (s *Flags) HasIDProviderOrPath() bool { return s.id != "" || s.Provider != "" || s.path != "" }
+// IsAnyLocationFlagSet reports whether --id, --provider or --path is set.
+func (s *Flags) IsAnyLocationFlagSet() bool { return s.id != "" || s.Provider != "" || s.path != "" }
 
 // NewDisclosure returns a freshly salted disclosure of the strand that the flags describe, or a usage error.
 func (s *Flags) NewDisclosure() (registry.Disclosure, error) {

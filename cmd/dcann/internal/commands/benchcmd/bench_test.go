@@ -72,7 +72,7 @@ func TestBenchKeysAreDerivedFromSeed(t *testing.T) {
 	}
 }
 
-func TestLatencyQuantiles(t *testing.T) {
+func TestLatencyQuantilesAreAccurateToOnePercent(t *testing.T) {
 	t.Parallel()
 
 	// Two workers record 1 to 1999 µs and one outlier, 2000 samples in all. The outlier is capped at an hour.

@@ -15,7 +15,7 @@ import (
 
 // The function under test finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the
 // acknowledgements, and then the expected pause and its start.
-func TestLongestTimeWithoutAWrite(t *testing.T) {
+func TestBenchmarkFindsLongestGapBetweenWrites(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
@@ -99,7 +99,7 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 }
 
 // Merging the reports of parallel workers sums their counts and takes the longest duration: 3 + 5 requests in 4 seconds.
-func TestSumReportsMergesCountsAndLatencies(t *testing.T) {
+func TestMergedReportIncludesAllCountsAndLatencies(t *testing.T) {
 	t.Parallel()
 	one := &result{Seconds: 2, Requests: 3, Items: 3, Errors: map[string]int{"429 quota": 1}, latency: newResult().latency}
 	two := &result{Seconds: 4, Requests: 5, Items: 5, Errors: map[string]int{"429 quota": 2, "503": 1}, latency: newResult().latency}

@@ -103,7 +103,7 @@ func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport
 		return nil, err
 	}
 	r.OpenMillis = millisSince(start)
-	r.Entries = s.NextPosition()
+	r.Entries = s.NextLogPosition()
 	if err := measureOpen(ctx, s, dir, compact, r); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

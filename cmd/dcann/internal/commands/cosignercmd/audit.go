@@ -99,7 +99,7 @@ func (r *auditorRole) Load(s *settings.Settings) (err error) {
 	return r.loadOwnKey(s)
 }
 
-func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
+func (r *auditorRole) Open(ctx context.Context, env *settings.ServerEnv) (*server.Parts, error) {
 	s := env.Session
 	auditEnv := cosigner.AuditEnv{Env: r.cosignerEnv(env), Say: s.Say, Timeout: s.Timeout, Retry: s.Retry}
 	if r.urls == "" {

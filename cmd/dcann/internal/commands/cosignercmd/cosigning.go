@@ -47,7 +47,7 @@ func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err
 	}
-	s.SetMarkerFile(p.cosigner.Key(), p.key)
+	s.SetPreviousRunMarker(p.cosigner.Key(), p.key)
 	return nil
 }
 
@@ -60,7 +60,7 @@ func (p *cosigning) loadZone(s *settings.Settings) (err error) {
 	return err
 }
 
-func (p *cosigning) cosignerEnv(env *settings.Env) cosigner.Env {
+func (p *cosigning) cosignerEnv(env *settings.ServerEnv) cosigner.Env {
 	return cosigner.Env{Data: env.Service.Data, Cosigner: p.cosigner, Marker: env.Marker, TrustFile: p.file, Zone: p.zone,
 		Now: env.Session.Now, Log: env.Log, Metrics: env.Metrics}
 }

@@ -61,5 +61,5 @@ func asWritten(file io.Reader) io.Reader {
 	if start, _ := r.Peek(2); string(start) == `{"` {
 		return r
 	}
-	return input.NewReader(r)
+	return input.NewTextReader(r)
 }

@@ -36,7 +36,7 @@ func (r *witnessRole) Load(s *settings.Settings) (err error) {
 	return r.loadOwnKey(s)
 }
 
-func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
+func (r *witnessRole) Open(ctx context.Context, env *settings.ServerEnv) (*server.Parts, error) {
 	return cosigner.OpenWitness(ctx, r.cosignerEnv(env))
 }
 

@@ -40,7 +40,7 @@ func viewOf(k keyring.KeyFile) keyView {
 
 func showKey(s *program.Session, k keyring.KeyFile) error {
 	v := viewOf(k)
-	return s.ShowIdentifier(v, "public key", string(v.Key))
+	return s.PrintIdentifier(v, "public key", string(v.Key))
 }
 
 func newShowCommand(s *program.Session) *cobra.Command {

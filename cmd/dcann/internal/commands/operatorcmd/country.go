@@ -97,7 +97,7 @@ func (i *countryInit) run(s *program.Session) error {
 		return err
 	}
 
-	d, p, err := provision.NewCountry(provisionEnv(s), provision.CountryOptions{
+	d, p, err := provision.GenerateCountry(provisionEnv(s), provision.CountryOptions{
 		Dir:            dir,
 		Code:           code,
 		Domain:         i.domain,

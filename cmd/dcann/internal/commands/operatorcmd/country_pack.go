@@ -36,7 +36,7 @@ owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings
 
 // packCountry writes an archive for each server. It writes none if any server's files are invalid.
 func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
-	country, err := provision.OpenCountry(provisionEnv(s), dir)
+	country, err := provision.OpenCountryDir(provisionEnv(s), dir)
 	if err != nil {
 		return err
 	}

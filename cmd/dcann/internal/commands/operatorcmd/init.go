@@ -246,7 +246,7 @@ func showPlan(a *program.Session, d *provision.ClusterDir, plan []provision.Node
 			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)
 		}
 		fmt.Fprintf(w, "\nThen look: dcann cluster status --config %s\n", asked)
-		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.SecretFileNames())
+		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.DescribeSecretFiles())
 		if file := d.BackupKeyFile(); file != "" {
 			fmt.Fprintf(w, "Keep copies of %s in two safes: if you lose it, you lose the backups.\n", file)
 		}

@@ -161,7 +161,7 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 		return nil
 	}
 	return cli.ConfirmLoss(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",
-		name, text.Plural(len(voters)-1, "voter", "voters"))
+		name, text.CountWithNoun(len(voters)-1, "voter", "voters"))
 }
 
 func newClusterTransferCommand(a *program.Session) *cobra.Command {

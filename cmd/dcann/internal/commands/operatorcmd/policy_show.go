@@ -26,7 +26,7 @@ policy.`,
 		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
-			text, err := program.ReadStatement(args[0])
+			text, err := program.ReadStatementFile(args[0])
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,7 @@ resolvers would then reject the whole country. The error says what to request fr
 		Args:        cli.ExactArgs("POLICY"),
 		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
-			text, err := program.ReadStatement(args[0])
+			text, err := program.ReadStatementFile(args[0])
 			if err != nil {
 				return err
 			}

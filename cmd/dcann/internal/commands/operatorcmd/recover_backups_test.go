@@ -16,7 +16,7 @@ import (
 
 // The surviving node is at Raft index 50, term 7, and was restored once. Each case maps a backup's file name to the advice that
 // the error must give, or to "" if the recovery may proceed.
-func TestRecoverRefusesIfBackupsHaveLaterWrites(t *testing.T) {
+func TestRecoveryIsRefusedIfBackupsAreNewer(t *testing.T) {
 	survivor := node.SurvivorInfo{Country: "xa", Index: 50, Term: 7,
 		Timelines: state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}
 	lineage := restore.TimelineIDs(survivor.Timelines)

@@ -81,9 +81,9 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		var done provision.RenewalResult
 		switch {
 		case add:
-			done, err = d.AddAuthority()
+			done, err = d.AddCertificateAuthority()
 		case drop:
-			done, err = d.DropOldAuthorities()
+			done, err = d.DropOldCertificateAuthorities()
 		default:
 			done, err = d.RenewCertificates(names, time.Duration(days)*24*time.Hour)
 		}

@@ -187,7 +187,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 	replaying := a.NewProgress("change files")
 	r := restore.Restore{RestoreSelector: &o.RestoreSelector, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
 		Progress: replaying.Count}
-	r.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoreDraft, archive.Header) error) (archive.Header, error) {
+	r.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoringState, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
 		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.SetBytes, Prepare: prepare})

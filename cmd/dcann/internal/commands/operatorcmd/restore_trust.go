@@ -48,7 +48,7 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 		keyFile = filepath.Join(config.Data, node.CheckpointKeyFile)
 	}
 	trust.Keys = append(trust.Keys, ownKey(keyFile, keyring.ReadWithoutDecrypting), policyKeys(config.Policy), zoneKeys(config),
-		ownKey(keyFile, a.Keyring().OpenKey))
+		ownKey(keyFile, a.Keyring().ReadAndDecryptKey))
 	return trust, nil
 }
 
@@ -75,7 +75,7 @@ func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 
 // ownKey returns a KeySource for the node's own checkpoint key. The source is empty if the given callback does not decrypt an
 // encrypted key file.
-func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.KeySource {
+func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.TrustedKeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		if path == "" {
 			return nil, nil
@@ -88,9 +88,9 @@ func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.Key
 	}
 }
 
-func policyKeys(path string) restore.KeySource {
+func policyKeys(path string) restore.TrustedKeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
-		text, err := input.ReadStatement(path)
+		text, err := input.ReadSignedStatement(path)
 		if path == "" || errors.Is(err, fs.ErrNotExist) { // a node that has data does not need its policy file
 			return nil, nil
 		}
@@ -106,7 +106,7 @@ func policyKeys(path string) restore.KeySource {
 	}
 }
 
-func zoneKeys(config node.Config) restore.KeySource {
+func zoneKeys(config node.Config) restore.TrustedKeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys, err := node.FetchLogKeysFromZone(ctx, config, restored.Policy().Country)
 		if err != nil {

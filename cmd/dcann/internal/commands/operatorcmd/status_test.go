@@ -33,7 +33,7 @@ r1    a:3      nonvoter  -     -        -    -        -                    -    
 
 // With a leader, the status omits the term, which can be a random 19-digit number, and shows a dash for an empty address. If a
 // node has been down since before the election, its last contact is "none", because the leader cannot know when it was last up.
-func TestStatusOutputWhenClusterHasLeader(t *testing.T) {
+func TestStatusOmitsRaftTermIfClusterHasLeader(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
 	var out strings.Builder
@@ -83,7 +83,7 @@ func TestStatusWarnsIfLeaderCannotSign(t *testing.T) {
 
 // Each case modifies a healthy cluster of two voters and a replica. It lists the expected exit code of "cluster status --check",
 // and the number of voters that votersOf returns, where 0 means an error.
-func TestClusterStatusCheck(t *testing.T) {
+func TestExitCodeReflectsClusterHealth(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change       func(*wire.Overview)

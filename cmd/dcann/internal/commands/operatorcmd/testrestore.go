@@ -127,6 +127,6 @@ func (r *restoredState) inspect(ctx context.Context, data string) (err error) {
 
 	_, hash := store.StateHash()
 	r.StateHash = fmt.Sprintf("%x", hash)
-	r.Position = store.NextPosition()
+	r.Position = store.NextLogPosition()
 	return ctx.Err()
 }

@@ -106,7 +106,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 
 	updated := slices.Sorted(maps.Keys(texts))
 	for i, path := range updated {
-		if err := provision.ReplaceSettings(path, texts[path]); err != nil {
+		if err := provision.ReplaceSettingsFile(path, texts[path]); err != nil {
 			return fmt.Errorf("cannot write %s, after %d of %d files were updated: %w", path, i, len(updated), err)
 		}
 	}

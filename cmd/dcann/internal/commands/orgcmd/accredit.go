@@ -38,7 +38,7 @@ func (x *examiner) add(f *pflag.FlagSet) {
 
 // open creates x.domains and x.client. The caller must close x.client.
 func (x *examiner) open(s *program.Session) error {
-	own, err := s.Network().TLS()
+	own, err := s.Network().TLSConfig()
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func readUpdateFile(path string) (update *registry.Operation, found bool, _ erro
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
 		return nil, false, nil
 	}
-	text, err := program.ReadText(path, maxUpdateFile)
+	text, err := program.ReadTextFile(path, maxUpdateFile)
 	text = bytes.TrimSpace(text)
 	isJWS := bytes.HasPrefix(text, []byte("eyJ")) // the base64url of {"
 	isJSON := bytes.HasPrefix(text, []byte("{")) && !accreditation.IsDecisionFile(text)
@@ -252,7 +252,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	if unreviewed && asked.IsFirstApplication() && !asked.IsUnsubmittedUpdate() { // there is no change to point out
 		o.confirmed = asked.Summary()
 	} else {
-		for _, line := range asked.Describe(o.epoch) {
+		for _, line := range asked.DescribeApproval(o.epoch) {
 			s.Say("%s", line)
 		}
 	}

@@ -174,7 +174,7 @@ func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 		return nil, nil
 	}
 
-	if err := o.confirm(ctx, "Accredit "+text.Plural(len(approvals), "organisation", "organisations")+"?"); err != nil {
+	if err := o.confirm(ctx, "Accredit "+text.CountWithNoun(len(approvals), "organisation", "organisations")+"?"); err != nil {
 		return nil, err
 	}
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {

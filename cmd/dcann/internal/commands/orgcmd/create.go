@@ -70,7 +70,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	}
 	sayHowToConfirm(s, result.ID, record.Domain)
 	sayWhereToApply(ctx, s, result.ID)
-	return s.ShowIdentifier(result, "organisation", string(result.ID))
+	return s.PrintIdentifier(result, "organisation", string(result.ID))
 }
 
 // sayHowToConfirm prints instructions for proving ownership of domain.

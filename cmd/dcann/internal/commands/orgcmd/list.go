@@ -32,7 +32,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 }
 
 func runShow(ctx context.Context, s *program.Session, arg string) error {
-	return render.ShowRecord(ctx, s, arg, func(c *client.Client, ctx context.Context, id registry.ID) (wire.Record, error) {
+	return render.FetchAndPrintRecord(ctx, s, arg, func(c *client.Client, ctx context.Context, id registry.ID) (wire.Record, error) {
 		return proving.FetchRecord(ctx, s, c, id)
 	})
 }
@@ -100,7 +100,7 @@ func runList(ctx context.Context, opts *listOptions) error {
 		return errtag.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
 	}
 
-	reg, err := s.Network().Client()
+	reg, err := s.Network().RegistryClient()
 	if err != nil {
 		return err
 	}

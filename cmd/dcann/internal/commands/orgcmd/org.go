@@ -17,7 +17,7 @@ import (
 )
 
 func NewOrgCommand(s *program.Session) *cobra.Command {
-	deactivate := recordcmd.NewDeactivateOrEraseCommand(s, &cobra.Command{
+	deactivate := recordcmd.MakeDeactivateOrEraseCommand(s, &cobra.Command{
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
 		Long: `Deactivates an organisation, so that it no longer resolves. A stronger rotation key can undo this
 for 72 hours, with dcann passport recover. After that, the deactivation is permanent.`,

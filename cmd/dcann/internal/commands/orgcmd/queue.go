@@ -122,7 +122,7 @@ func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 	wrong := count(active, accreditation.DomainNotConfirmed)
 	silent := count(active, accreditation.DomainUnreachable)
 	summary := fmt.Sprintf("%s: %d confirmed, %d not confirmed, %d unreachable, %d without a domain",
-		text.Plural(len(active), "active organisation", "active organisations"), count(active, accreditation.DomainConfirmed),
+		text.CountWithNoun(len(active), "active organisation", "active organisations"), count(active, accreditation.DomainConfirmed),
 		wrong, silent, count(active, accreditation.NoDomain))
 	failed := slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Check.Err() == nil })
 	err = showEntries(s, failed, "CHECK\tNAME\tIDENTIFIER\tDETAIL", func(e *accreditation.Entry) []string {
@@ -145,7 +145,7 @@ func showEntries(s *program.Session, entries []*accreditation.Entry, head string
 	if s.Output == "csv" {
 		return accreditation.WriteCSV(s.Stdout, entries, nil, nil)
 	}
-	return render.ShowTable(s, entries, head, row)
+	return render.PrintTableOrJSON(s, entries, head, row)
 }
 
 // count returns the number of entries whose domain check has this result.

@@ -73,7 +73,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	if !search.foundKey() {
 		return registry.Errorf(registry.NotFound, "no policy or status in this registry's log has the key %s: check the key and --registry", key)
 	}
-	s.Say("the key %s has signed %s", key, text.Plural(len(search.found), "status", "statuses"))
+	s.Say("the key %s has signed %s", key, text.CountWithNoun(len(search.found), "status", "statuses"))
 	return s.Show(map[string]any{"key": key, "statuses": search.found}, func(w io.Writer) { printStatuses(w, search.found) })
 }
 

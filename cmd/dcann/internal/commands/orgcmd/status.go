@@ -147,7 +147,7 @@ func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registr
 		return err
 	}
 	s.Say("organisation %s is now %s%s", id, o.status, text.PrefixIfNotEmpty(", with ", o.confirmed))
-	return s.ShowIdentifier(result, "status statement", string(result.Op))
+	return s.PrintIdentifier(result, "status statement", string(result.Op))
 }
 
 // signAtHead prints the organisation's current details, and signs the requested status for that version of its record.
@@ -214,7 +214,7 @@ func (o *statusOptions) warnOfLoss(epoch uint64) bool {
 
 	switch registry.OrgStatus(o.status) {
 	case registry.OrgRevoked:
-		o.prompt.Warn("a revocation is final. The organisation must register anew, and its customers must move their "+
+		o.prompt.WarnOfRisk("a revocation is final. The organisation must register anew, and its customers must move their "+
 			"strands and sign new grants", "to stop it in a way that can be undone, use --status suspended")
 	case registry.OrgSuspended:
 		o.session.Say("until the suspension is lifted, its customers' vaults cannot be found, " +

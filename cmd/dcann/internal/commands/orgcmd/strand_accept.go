@@ -160,7 +160,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		details = fmt.Sprintf(": it is called %s, and has the path %s", strand.Strand.ID, strand.Strand.Path)
 	}
 	s.Say("the provider has %s strand %s of passport %s%s", opts.word(), sent.Strand, passport, details)
-	return s.ShowIdentifier(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
+	return s.PrintIdentifier(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
 }
 
 // acceptResult is the output of "dcann strand accept" or "dcann strand withdraw" for a single passport.

@@ -129,7 +129,7 @@ func (s *accepting) job() lists.Job {
 	word := s.opts.word()
 	return lists.Job{
 		Answer: func(ctx context.Context, items []lists.Item, report func(lists.ItemResult) error) error {
-			return lists.MapInOrder(ctx, items, acceptingAtOnce, s.answer, report)
+			return lists.ProcessConcurrently(ctx, items, acceptingAtOnce, s.answer, report)
 		},
 		ResumeKey:   fmt.Sprintf("%q %q %d %q %d", s.opts.ID, s.provider, s.column, s.opts.path, s.pathColumn),
 		SuccessVerb: word,

@@ -67,14 +67,14 @@ func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) 
 	}
 	warning := fmt.Sprintf("no HTTP response from the new endpoint %s within %v: %v. "+
 		"Wallets and companies use only the first endpoint, so a wrong one takes all your customers offline", endpoint, probeTimeout, err)
-	o.Warn(warning, "check the URL. If it is right, and only this machine cannot reach it, confirm the update")
+	o.WarnOfRisk(warning, "check the URL. If it is right, and only this machine cannot reach it, confirm the update")
 	return nil
 }
 
 // probe sends one request to endpoint. Any response is a success: a gate that is not yet configured for its new URL may return
 // 401 or 404.
 func probe(ctx context.Context, s *program.Session, endpoint string) error {
-	config, err := s.Network().TLS()
+	config, err := s.Network().TLSConfig()
 	if err != nil {
 		return err
 	}

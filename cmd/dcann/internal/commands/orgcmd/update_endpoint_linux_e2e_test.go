@@ -19,7 +19,7 @@ import (
 func TestGateProbeUsesSystemRootsEvenWithCustomCA(t *testing.T) {
 	gate := httptest.NewTLSServer(http.NotFoundHandler())
 	defer gate.Close()
-	registryCA, err := peer.NewAuthority("registry", time.Now())
+	registryCA, err := peer.NewCertificateAuthority("registry", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

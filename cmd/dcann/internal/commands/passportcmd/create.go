@@ -57,7 +57,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 	var disclosures []registry.Disclosure
-	if opts.strand.HasIDProviderOrPath() {
+	if opts.strand.IsAnyLocationFlagSet() {
 		d, err := opts.strand.NewDisclosure()
 		if err != nil {
 			return err
@@ -70,5 +70,5 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 	s.Say("the passport was created; whoever holds its keys owns it")
-	return s.ShowIdentifier(result, "passport", string(result.ID))
+	return s.PrintIdentifier(result, "passport", string(result.ID))
 }

@@ -71,7 +71,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		}
 		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.EffectsOf(op.Seq).HasUnknownStrand() }
 		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
-			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for strand names; fails if a thief removed the key
+			_ = at.Inventory.FetchPrivateStrands(ctx, at.Client, at.Key) // only for strand names; fails if a thief removed the key
 		}
 		if undo == "" {
 			if undo, err = onlyUndoable(at.Inventory, able); err != nil {

@@ -105,7 +105,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 
 func writePrivateStrands(w io.Writer, list []listedStrand) {
 	if len(list) > 0 {
-		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", text.Plural(len(list), "strand", "strands"))
+		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", text.CountWithNoun(len(list), "strand", "strands"))
 	}
 	var rows [][]string
 	for _, s := range list {

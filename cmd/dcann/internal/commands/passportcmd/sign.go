@@ -102,7 +102,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		opts.out = ""
 	}
 
-	text, err := program.ReadText(opts.file, walletdir.MaxUnsignedChangeBytes)
+	text, err := program.ReadTextFile(opts.file, walletdir.MaxUnsignedChangeBytes)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func writeSigned(s *program.Session, op *registry.Operation, u walletdir.Unsigne
 		s.Say("WARNING: this wallet will report the change as somebody else's, because it cannot note it: %v", err)
 	}
 
-	if signing.IsIdentityChange(u.Inventory.History, op.Content) {
+	if signing.ChangesOrgIdentity(u.Inventory.History, op.Content) {
 		sayHandIn(s, op, from, until, out)
 	} else {
 		saySigned(s, from, until, out)

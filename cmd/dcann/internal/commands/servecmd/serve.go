@@ -112,7 +112,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 // will wait for its operator even though it is not configured to wait.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
-	all := append(c.CheckFiles(), s.Backups.CheckBackupsCanSucceed(c.RegistryCountry(), c.Data))
+	all := append(c.CheckFiles(), s.Backups.CheckEncryptionConfigured(c.RegistryCountry(), c.Data))
 	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.RequiresManualBootstrap() {
 		warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
 		if c.Admin == node.AdminSocketDisabled {

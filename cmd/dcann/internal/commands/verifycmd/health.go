@@ -181,7 +181,7 @@ func showHealthOfAll(ctx context.Context, s *program.Session, client *http.Clien
 	if err != nil || unready == 0 {
 		return err
 	}
-	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, text.Plural(len(rows), "server", "servers"))
+	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, text.CountWithNoun(len(rows), "server", "servers"))
 }
 
 func healthOf(ctx context.Context, s *program.Session, client *http.Client, base *url.URL) serverHealth {

@@ -35,7 +35,7 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 
 // prover creates the Prover with the given callback, which wraps proving.New or proving.NewForList. If responses should not be
 // verified, prover returns cli.ErrNoTrustFile.
-func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, error)) (*proving.Prover, error) {
+func (r *resolveFlags) prover(s *program.Session, open func() (*proving.VerifyingResolver, error)) (*proving.VerifyingResolver, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
@@ -154,7 +154,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		first = append(first, id)
 	}
 
-	p, err := opts.prover(s, func() (*proving.Prover, error) {
+	p, err := opts.prover(s, func() (*proving.VerifyingResolver, error) {
 		if one {
 			return proving.New(ctx, s, first...)
 		}
@@ -186,10 +186,10 @@ func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) erro
 	case opts.document:
 		return resolveDocument(ctx, s, args[0])
 	case one:
-		return render.ShowRecord(ctx, s, args[0], (*client.Client).Record)
+		return render.FetchAndPrintRecord(ctx, s, args[0], (*client.Client).Record)
 	}
 
-	node, err := s.Network().Client()
+	node, err := s.Network().RegistryClient()
 	if err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func resolveDocument(ctx context.Context, s *program.Session, did string) error 
 	if id, err := input.ParseID(did); err == nil { // pass anything else, such as a DID URL, to the node unchanged
 		did = string(id)
 	}
-	c, err := s.Network().Client()
+	c, err := s.Network().RegistryClient()
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	})
 	if withoutStrands > 0 && s.Output != "json" {
 		s.Say("this run found %s without a public strand, and so without endpoints; %s",
-			text.Plural(withoutStrands, "passport", "passports"), render.PrivateByDefaultNote)
+			text.CountWithNoun(withoutStrands, "passport", "passports"), render.PrivateByDefaultNote)
 	}
 	return err
 }

@@ -129,7 +129,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	if notes != nil {
 		s.Say("%s", strings.Join(notes, "; "))
 	}
-	return s.Show(map[string]string{"key": log.keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.EscapeLines(file)) })
+	return s.Show(map[string]string{"key": log.keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.EscapeControlsKeepingNewlines(file)) })
 }
 
 // registryURLs returns the URLs in a trust file's log lines, unless it has the logs of several countries.

@@ -81,12 +81,12 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	p, err := opts.prover(s, func() (*proving.Prover, error) { return proving.NewForWatch(ctx, s) })
+	p, err := opts.prover(s, func() (*proving.VerifyingResolver, error) { return proving.NewForWatch(ctx, s) })
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()
 		env.Feed = p.Resolver
-		env.NextRound = p.ResetForNextRound
+		env.NextRound = p.ResetBeforeRereadingList
 		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
 			return answersOf(ctx, r.Items, p.NewListResolverWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
@@ -99,7 +99,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	case !opts.unverified:
 		return fmt.Errorf("%w; or add --unverified to watch without verifying the answers", err)
 	default:
-		node, err := s.Network().Client()
+		node, err := s.Network().RegistryClient()
 		if err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ func watchLog(ctx context.Context, opts *watchOptions) error {
 		return errtag.Usagef("--after %v", err)
 	}
 
-	reg, err := s.Network().Client()
+	reg, err := s.Network().RegistryClient()
 	if err != nil {
 		return err
 	}

@@ -107,13 +107,13 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 	entry := &o.entry
 	entry.Created = s.Now().UTC().Truncate(time.Second)
 
-	cluster, err := board.NewCountryChangeRequestBuilder(entryEnv(s), &entry.Country, o.dir, read)
+	cluster, err := board.NewCountryRequestBuilder(entryEnv(s), &entry.Country, o.dir, read)
 	if err != nil {
 		return errtag.Usagef("--cluster %s: %w", o.dir, err)
 	}
 
 	if !o.offline {
-		if _, err := s.Network().TLS(); err != nil {
+		if _, err := s.Network().TLSConfig(); err != nil {
 			return err
 		}
 		if err := cluster.QueryEndpoints(ctx, entry.Endpoints); err != nil {
@@ -131,11 +131,11 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 	return program.WriteJSON(s.Stdout, entry)
 }
 
-func entryEnv(s *program.Session) board.CountryChangeRequestEnv {
+func entryEnv(s *program.Session) board.CountryRequestDependencies {
 	connect := func(url string, o client.Options) (*client.Client, error) {
 		return s.Network().ClientForURL(url, "--endpoint", o)
 	}
-	return board.CountryChangeRequestEnv{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().FetchRegistryInfo}
+	return board.CountryRequestDependencies{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().FetchRegistryInfo}
 }
 
 // setWitnessedBy reads the values of --witnessed-by.

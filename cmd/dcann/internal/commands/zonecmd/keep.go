@@ -94,7 +94,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	}
 
 	return serving.PrintSystemdUnit(s, settings.Unit{Name: "dcann-zone", Description: KeeperKind.Title,
-		Arguments: settings.QuoteUnitArgs("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
+		Arguments: settings.QuoteSystemdArgs("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
 		HostRequirements: settings.HostRequirements{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
 	})
@@ -151,7 +151,7 @@ func (k *keeperRole) Load(s *settings.Settings) (err error) {
 	return err
 }
 
-func (k *keeperRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
+func (k *keeperRole) Open(ctx context.Context, env *settings.ServerEnv) (*server.Parts, error) {
 	return keeper.Open(ctx, keeper.Env{Dir: federation.Dir(k.dir), Root: k.root, Data: env.Service.Data, Key: k.key, Once: k.once,
 		DirectTransport: k.direct, GuardedTransport: k.guarded, Now: env.Session.Now, Log: env.Log, Metrics: env.Metrics})
 }

@@ -127,7 +127,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 	if dir == "" || rootFile == "" {
 		return nil, errtag.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
 	}
-	root, err := program.ReadJSON(rootFile, federation.MaxRole)
+	root, err := program.ReadJSONFile(rootFile, federation.MaxRole)
 	if err != nil {
 		return nil, err
 	}
@@ -211,7 +211,7 @@ func readCopies(paths []string) (p *board.Proposal, err error) {
 		return nil, errtag.Usagef("dcann zone publish expects the file of a proposal")
 	}
 
-	all := map[jws.Multikey]board.Signatures{}
+	all := map[jws.Multikey]board.MemberSignatures{}
 	for _, path := range slices.Backward(paths) {
 		if p, err = readProposal(path); err != nil {
 			return nil, err
@@ -223,7 +223,7 @@ func readCopies(paths []string) (p *board.Proposal, err error) {
 }
 
 func readProposal(path string) (*board.Proposal, error) {
-	text, err := program.ReadJSON(path, board.MaxProposalSize)
+	text, err := program.ReadJSONFile(path, board.MaxProposalSize)
 	if err != nil {
 		return nil, err
 	}

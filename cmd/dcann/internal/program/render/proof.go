@@ -87,7 +87,7 @@ func (v *ProofSummary) addSubject(s *proof.Subject) {
 	}
 
 	v.AddProvedClaim("the log has %s about this subject, whose status is %d",
-		text.Plural(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
+		text.CountWithNoun(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
 	switch merkle.Type(s.Opening.Status) {
 	case merkle.TypeAccepted:
 		v.AddProvedClaim("if the subject is a strand, its provider has accepted it")
@@ -126,7 +126,7 @@ func (v *ProofSummary) addRecord(id registry.ID, a *proof.Answer) {
 	} else {
 		v.AddProvedClaim("the passport is %s, and its head is %s", l.Status, l.Head)
 	}
-	v.AddProvedClaim("it has %s, validly signed, with none missing", text.Plural(len(operations), "operation", "operations"))
+	v.AddProvedClaim("it has %s, validly signed, with none missing", text.CountWithNoun(len(operations), "operation", "operations"))
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.AddUnprovedClaim("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}

@@ -41,15 +41,15 @@ func DecodeFieldsForDisplay(r wire.Record) (s shownRecord) {
 	return s
 }
 
-// ShowRecord parses recordID, fetches its record with fetch, and prints it.
-func ShowRecord(ctx context.Context, s *program.Session, recordID string,
+// FetchAndPrintRecord parses recordID, fetches its record with fetch, and prints it.
+func FetchAndPrintRecord(ctx context.Context, s *program.Session, recordID string,
 	fetch func(*client.Client, context.Context, registry.ID) (wire.Record, error)) error {
 	id, err := program.ParseID(recordID)
 	if err != nil {
 		return err
 	}
 
-	c, err := s.Network().Client()
+	c, err := s.Network().RegistryClient()
 	if err != nil {
 		return err
 	}

@@ -20,13 +20,13 @@ func DescribeOfferReward(o *grant.Offer) string {
 	return o.Consideration.String()
 }
 
-// ShowTable prints list as JSON, or as a table with one row per element. The tab-separated column headings are printed
+// PrintTableOrJSON prints list as JSON, or as a table with one row per element. The tab-separated column headings are printed
 // only if the list is not empty.
-func ShowTable[T any](s *program.Session, list []T, headings string, toRow func(T) []string) error {
+func PrintTableOrJSON[T any](s *program.Session, list []T, headings string, toRow func(T) []string) error {
 	return s.Show(list, func(w io.Writer) { WriteTable(w, list, headings, toRow) })
 }
 
-// WriteTable writes the text form of ShowTable.
+// WriteTable writes the text form of PrintTableOrJSON.
 func WriteTable[T any](w io.Writer, list []T, headings string, toRow func(T) []string) {
 	rows := [][]string{strings.Split(headings, "\t")}
 	for _, element := range list {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestParsingOfKeyValueListSettings(t *testing.T) {
+func TestKeyValueListsAreParsedAndValidated(t *testing.T) {
 	a := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
 	b := string(registry.NewID("xz", registry.OpIDOf([32]byte{2})))
 	const networks = "creations-by-network"

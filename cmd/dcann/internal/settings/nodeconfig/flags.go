@@ -44,11 +44,11 @@ func (s *Settings) AddFlags(f *pflag.FlagSet) {
 		}
 		settings.BindField(f, field)
 		if zeroMeansDefault(field) {
-			program.DeclareZeroAsDefault(f, field.Name)
+			program.MarkZeroMeansDefault(f, field.Name)
 		}
 	}
 	settings.AnnotateFlags(f, settings.IsSocket, "admin")
-	settings.AddAlias(f, "listen", "http")
+	settings.AddFlagAlias(f, "listen", "http")
 }
 
 // zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor "never".
