@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// rewriteAnswer replaces substrings in the JSON of a stored answer. pairs alternates old and new strings.
+// rewriteAnswer replaces substrings in the JSON of a stored answer. The "pairs" arguments alternate between old and new strings.
 func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	f.Helper()
 
@@ -30,8 +30,8 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 }
 
 // The field "v" is a cached answer's format version. An answer in another format is not served, even during an outage. Release
-// 2f6334b did not cache accredited uses. If its answers were served, a gate would refuse a company's use although the use is
-// accredited.
+// 2f6334b did not cache accredited uses. If the resolver served an answer cached by that release, a gate would refuse a use for
+// which the company is accredited.
 func TestCachedAnswerInOtherFormatIsRefetched(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{``, `,"v":2`} {

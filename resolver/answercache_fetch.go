@@ -58,7 +58,8 @@ func (c *answerCache) fetchName(country registry.Country, id registry.ID, reg Re
 		q.Since)
 }
 
-// fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
+// fetch calls the fetcher and caches the answer. If the fetched answer is invalid, fetch evicts the cached answer. During an
+// outage, the cached answer stays.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	began generation) (*answer, error) {
 	q.began = began
@@ -88,12 +89,12 @@ func mayBeOldTrust(failure *Error) bool {
 	return failure.Kind.outage() || failure.Kind == Unverifiable && failure.Lie == nil
 }
 
-// answerSaver returns the function that caches the answers of a fetch of id. It stores nothing if Forget was called after the
-// fetch began.
+// answerSaver returns the function that caches the answers from a fetch of the given record. That function stores nothing if
+// Forget was called after the fetch began.
 //
-// A fetch can also prove records that were not requested, such as a provider's. Such an answer is stored only if it supersedes a
-// cached answer. A partial answer, which lacks the proof of a provider, never replaces an answer that could still be served
-// during an outage.
+// A fetch can also prove records that were not requested, such as a provider's. The answer for such a record is stored only if it
+// supersedes a cached answer. A partial answer lacks the proof of a provider. It never replaces an answer that could still be
+// served during an outage.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, requested bool) {
 		replacesNothing := !requested && a.Due == nil // Due is set if the answer raises the counts of a known record

@@ -84,8 +84,8 @@ func (changes logChanges) changed() bool {
 	return changes.own == follow.Changed || changes.providers == follow.Changed
 }
 
-// extend advances a cached answer's proof and fetch time to the follower's last poll, if the log shows no change to the
-// record. The caller checks that the keys used by that poll are still trusted.
+// extend advances a cached answer's proof and fetch time to the follower's last poll, if the log shows no change to the record.
+// The caller must check that the keys which verified that poll are still trusted.
 func (c *answerCache) extend(a *answer, changes logChanges) {
 	if changes.state == nil || a.Extensible == nil || changes.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return

@@ -27,8 +27,8 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 		return nil
 	}
 
-	// If the resolver follows this country's log, new log entries can invalidate the answer early. If there are none, the
-	// answer's TTL is extended.
+	// If the resolver follows this country's log, new log entries can invalidate the answer early. If the log has no new entry
+	// that affects the answer, the answer's TTL is extended.
 	changes := c.fetcher.logChangesOf(a, s.stamp)
 	if changes.state != nil && !changes.state.unverifiedLeaves && changes.state.reg.trustVersion() == reg.trustVersion() {
 		c.extend(a, changes)

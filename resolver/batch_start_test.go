@@ -46,9 +46,9 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 	return dials
 }
 
-// A batch's goroutines can start in any order. If they start in reverse order, nothing is prefetched for them, so each lookup
-// sends its own request. These requests must reuse the existing connection. So must the one request for the provider that all the
-// passports share.
+// A batch's goroutines can start in any order. If they start in reverse order, nothing is prefetched, so each lookup sends its
+// own request. All the passports share one provider, which takes one more request. All of these requests must reuse the existing
+// connection.
 func TestNewBatchReusesExistingConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)

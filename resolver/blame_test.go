@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// Each of the three nodes may stall for 2 s, so a caller with a short deadline gives up before the fetch fails. Its error must
-// still name the cause.
+// Each of the three nodes may stall for 2 s, so a caller with a short deadline gives up before the fetch fails. The caller's
+// error must still name the cause.
 func TestConnectionErrorIncludesCauseButNotPassword(t *testing.T) {
 	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 	failsOnward := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }

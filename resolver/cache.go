@@ -101,8 +101,9 @@ func (s countryStore) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	return raw, cacheError(shelf, k, err)
 }
 
-// compareAndSwap stores v as JSON if the stored value still equals the argument "before". Calls for one country are serialised,
-// so a call that loses the race never reaches Cache.Update, which may wait for the disk or for other countries' writes.
+// compareAndSwap writes v as JSON if the current value still equals the argument "before". Calls for one country are serialised,
+// so a call that loses the race never reaches Cache.Update. That saves time, because Cache.Update may wait for the disk or for
+// other countries' writes.
 func (s countryStore) compareAndSwap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
 	// Take the country's lock.
 	known, _ := s.of.swapping.LoadOrStore(s.country, make(chan struct{}, 1))

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// stalledDisk is a Cache whose updates wait until release is closed.
+// stalledDisk is a Cache whose updates wait until the "release" channel is closed.
 type stalledDisk struct {
 	Cache
 	release chan struct{}

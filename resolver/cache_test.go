@@ -38,7 +38,7 @@ func TestCacheEvictionPreservesRollbackDetection(t *testing.T) {
 	memory := NewMemory(1)
 	dir := Dir(t.TempDir())
 	for _, cache := range []Cache{memory, dir} {
-		// Store two values in each namespace. want is how many must remain.
+		// Store two values in each namespace. The table says how many must remain.
 		for shelf, want := range map[Shelf]int{Answers: 1, Counts: 2} {
 			for i := range byte(2) {
 				// Make all files old enough for eviction, and then store a value of one byte.

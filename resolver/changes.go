@@ -15,12 +15,12 @@ import (
 // have verified. A token names a subject of a log: a record or a strand. Changes lists the tokens that have changed, and
 // Result.Watch lists the tokens that a result depends on.
 
-// Changes returns the changes in the followed countries' logs after a cursor, and the next cursor. If there are none, it waits
-// until one arrives or ctx ends. It sends no requests itself, and stores nothing about the caller.
+// Changes returns the changes in the followed countries' logs after a cursor, and the next cursor. If there are no changes, it
+// waits until one arrives or ctx ends. It sends no requests itself, and stores nothing about the caller.
 //
-// The caller must look a result up again if its Watch contains a changed token, or any token of a country in Recheck. That lookup
-// must set Query.After to the new cursor. The feed does not cover a result without a Watch, so the caller must look it up again
-// later.
+// The caller must repeat a lookup if the result's Watch contains a changed token, or any token of a country in Recheck. The
+// repeated lookup must set Query.After to the new cursor. The feed does not cover a result that has no Watch, so the caller must
+// repeat such a lookup later.
 func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cursor) {
 	r.AwaitChanges(ctx, after)
 	return r.changesAfter(after)
@@ -99,8 +99,8 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	return changes, next
 }
 
-// changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. The last
-// result is false if the table has just dropped the leaves.
+// changesSince returns the subjects of the leaves after pos, and the position that follows those leaves. The limit is the maximum
+// number of leaves. The result "kept" is false if the leaves have just been dropped from the table.
 func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortKey, next logPosition, kept bool) {
 	next = logPosition{Log: pos.Log, Size: min(f.position.Size, pos.Size+limit)}
 	if next.Content, kept = f.table.Fingerprint(next.Size); !kept {
@@ -111,9 +111,9 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 	return keys, next, kept
 }
 
-// newestChanges returns the subjects of the newest leaves, at most limit of them. It reads only leaves that were added since the
-// log had the given size, and that are still in the table. Rechecking a whole country is slow, so the caller can start with these
-// subjects, which are known to have changed.
+// newestChanges returns the subjects of the newest leaves, up to the given limit. It reads only leaves that were added since the
+// log had the size "after", and that are still in the table. These subjects are known to have changed. The caller can recheck
+// them first, because rechecking a whole country is slow.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.SummarizeChanges().From)
 	if after == 0 || from >= f.proof.Size {
@@ -184,7 +184,8 @@ func tokenOf(country registry.Country, key follow.ShortKey) string {
 	return fmt.Sprintf("%s:%016x", country, key)
 }
 
-// isAheadOf reports whether the cursor is past the answer's checkpoint. Changes would then omit the changes between the two.
+// isAheadOf reports whether the cursor is past the answer's checkpoint. In that case, Resolver.Changes would never report a
+// change that lies between the checkpoint and the cursor.
 func (c *Cursor) isAheadOf(a *answer) bool { return a.Proof.Size < c.positions[a.country].Size }
 
 // canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. It returns false for an answer
@@ -198,8 +199,8 @@ func (f *followers) canServe(c *Cursor, a *answer) bool {
 	return !c.isAheadOf(a) && !lacksTokens
 }
 
-// withWatch sets a.Watch, provided that Changes will report every change to the answer from cursor c onwards. It returns a. c may
-// be nil.
+// withWatch sets a.Watch, provided that Resolver.Changes will report every change to the answer from the cursor onwards. It
+// returns the answer. The cursor may be nil.
 func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
 	if c == nil || c.isAheadOf(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
 		return a

@@ -85,8 +85,8 @@ func TestLongChangeFeedIsPaginatedAfterRestart(t *testing.T) {
 	})
 }
 
-// A response that tells the caller to recheck all its results still lists the known changes. Without that list, if a key was
-// removed at the same moment, the caller would notice only after the whole recheck.
+// A response that tells the caller to recheck all its results still lists the known changes. Suppose that a key is removed just
+// as a recheck becomes necessary. Without the list, the caller would notice the removal only after the whole recheck.
 func TestChangesAreListedEvenIfRecheckIsRequired(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
@@ -264,9 +264,9 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 	}
 }
 
-// A resolver is stuck if it has verified a branch of the log that a rollback then discards: it cannot follow the new branch. When
-// it receives a cursor from the new branch, it must wait. If it demanded a recheck instead, a caller that alternates between
-// resolvers would recheck forever.
+// A resolver is stuck if it has verified a branch of the log that a rollback then discards: it cannot follow the new branch. A
+// stuck resolver must wait when it receives a cursor from the new branch. If the resolver demanded a recheck instead, a caller
+// that alternates between resolvers would recheck forever.
 func TestStuckResolverReturnsCursorUnchanged(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()

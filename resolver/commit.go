@@ -14,11 +14,11 @@ import (
 
 // This file orders the cache writes of a lookup, so that a crash between them is harmless.
 //
-// To detect rollbacks, the resolver stores a count for each subject (a record, or a passport's pointer to a vault): the
-// highest number of log entries that was proved for it. A cached answer is valid only while it matches the stored counts, but
-// a Cache has no transactions. Writing the counts first would invalidate the old answer before the new one exists. So a lookup
-// buffers its counts in lookup.pending, writes the answer with a copy of them, and then writes the counts. After a crash, the
-// next reader completes the writes from that copy.
+// To detect rollbacks, the resolver stores a count for each subject (a record, or a passport's pointer to a vault). The count is
+// the highest number of log entries that was proved for the subject. A cached answer is valid only while it matches the stored
+// counts, but a Cache has no transactions. Writing the counts first would invalidate the old answer before the new one exists. So
+// a lookup buffers its counts in lookup.pending, writes the answer with a copy of the counts, and then writes the counts
+// themselves. After a crash, the next reader completes the writes from that copy.
 
 // answerSaver caches an answer. The argument "requested" is false for a record that was proved only as a side effect, such as a
 // provider's.
@@ -128,8 +128,8 @@ func (l *lookup) flushCounts(err error) error {
 	return cmp.Or(err, writeErr)
 }
 
-// completeCounts writes the pending counts of a stored answer. It ignores errors, because after a failed write the caller finds
-// that the stored counts differ from the answer's.
+// completeCounts writes the pending counts of a stored answer. It ignores errors: if a write fails, the stored counts still
+// differ from the answer's, and the caller detects that difference.
 func (s countryStore) completeCounts(a *answer) {
 	for _, pending := range a.Due {
 		if c, ok := rollback.ParseHighWaterMark(pending.Count); ok {

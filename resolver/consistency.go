@@ -41,8 +41,8 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 			done, err = l.replaceCheckpoint(ctx, before, known, s, c)
 		} else {
 			// This is the first contact with the log, or the trust file has changed. Query the witnesses once, in a step that
-			// concurrent lookups share. That step may store another lookup's checkpoint instead of this lookup's, so the next
-			// iteration compares the two.
+			// concurrent lookups share. The shared step may store another lookup's checkpoint. The next iteration then compares
+			// this lookup's checkpoint with the stored one.
 			err = l.runShared(ctx, "first contact "+c.Origin, func(ctx context.Context, l *lookup) error {
 				_, err := l.replaceCheckpoint(ctx, before, known, s, c)
 				return err

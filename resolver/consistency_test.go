@@ -171,8 +171,8 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	_, one := f.addWitness("one")
 	_, two := f.addWitness("two")
 
-	// The first witness is down. If the second returns another log's checkpoint, that is no evidence against this log. If it
-	// claims to have no checkpoint, the check does not pass.
+	// The first witness is down. If the second witness returns another log's checkpoint, that checkpoint is no evidence against
+	// this log. If the second witness claims to have no checkpoint, the check does not pass.
 	one.RejectAllRequests(registry.Unavailable)
 	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")

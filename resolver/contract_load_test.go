@@ -108,8 +108,8 @@ func unevenResponses(r *run) []call {
 }
 
 // checkUnevenResults checks that a resolver does not keep the load low by failing its callers. It measures failure rates over all
-// seeds together, since one seed may be unlucky: the server's circuit breaker opens after 2 s without a response, and only a
-// quarter of its probes succeed.
+// seeds together, because one seed may be unlucky. The server's circuit breaker opens after 2 s without a response, and only a
+// quarter of the breaker's probes succeed.
 func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
 	mayFailPercent := map[frontEnd]int{
 		httpServer: 70, // 40 to 45% of the responses arrive within its 3 s deadline

@@ -175,7 +175,8 @@ func endedOutage(r *run) {
 	r.wantRecovery(end)
 }
 
-// wantRecovery checks that lookups succeed without retries 25 s after end, the time at which the faults stopped.
+// wantRecovery checks that lookups succeed without retries 25 s after the faults stopped. The "end" argument is the time at which
+// they stopped.
 func (r *run) wantRecovery(end time.Time) {
 	r.Helper()
 	time.Sleep(time.Until(end.Add(25 * time.Second)))

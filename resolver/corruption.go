@@ -18,8 +18,9 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file detects corrupt values in a Cache. The resolver never deletes or overwrites a corrupt value, unless it is an answer.
-// The value may be the only data that would reveal a rollback, so the operator must decide what to do with it.
+// This file detects corrupt values in a Cache. A corrupt answer can be replaced, but the resolver never deletes or overwrites any
+// other corrupt value. Such a value may be the only data that would reveal a rollback, so the operator must decide what to do
+// with it.
 
 var errDamaged = cause.FileDamaged.Errorf("the file is damaged: move it away to continue; " +
 	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records")

@@ -36,7 +36,7 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 			key:    keyOf(string(rogue.DefaultCountry)),
 			damage: replace(`"origin":"`, `"origin":"x`),
 		},
-		// The next two files do not exist in a healthy cache, so the cut function creates them as empty files.
+		// The next two files do not exist in a healthy cache, so the helper "cut" creates them as empty files.
 		"empty removed keys": {shelf: Logs, key: keyOf(string(rogue.DefaultCountry) + "\nremoved"), damage: cut},
 		"empty evidence":     {shelf: Evidence, key: EvidenceKey(origin, audit.Fork), damage: cut},
 		"half of the policy's count": {

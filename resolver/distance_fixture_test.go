@@ -200,8 +200,8 @@ func (d *distant) wantCost(what string, got cost, roundTrips, requests int) {
 	}
 }
 
-// lookups creates n passports, and returns one step for each, which resolves it. The caller must publish the log before it runs
-// the steps.
+// lookups creates n passports, and returns n steps. Each step resolves one of the passports. The caller must publish the log
+// before it runs the steps.
 func (d *distant) lookups(n int) (steps []func()) {
 	for range n {
 		key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}

@@ -73,7 +73,7 @@ func (e *Error) Error() string { return e.Detail }
 func (e *Error) Unwrap() error { return e.Kind }
 
 // CauseCode returns a stable code for the cause of the failure, such as "timeout" or "no-leader", or "" if none is known. More
-// codes may be added, so callers must not draw conclusions from a missing code.
+// codes may be added, so callers must not draw conclusions from an empty result.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As reach the error's cause, for use within this module. It matches no other target.

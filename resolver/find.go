@@ -13,16 +13,14 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file is the top layer: it follows a passport from country to country, and gets each country's answer from
-// answerCache.
+// This file is the top layer: it follows a passport from country to country, and gets each country's answer from answerCache.
 //
-// A source registry is one that the passport has moved out of. It closes the passport's
-// history, and responds with the status Moved and a pointer (To) to the next country. It eventually purges the history,
-// and keeps only the pointer.
+// A source registry is one that the passport has moved out of. The source closes the passport's history, and responds with the
+// status Moved and a pointer (To) to the next country. It eventually purges the history, and keeps only the pointer.
 //
-// An answer's Openings holds the number (Count) and hash of the passport's log entries per country. It covers the
-// answer's own country and every country that the passport has left. For a country that it has left, the values are
-// those at the time of the move. Comparing Openings shows whether two countries' answers are consistent.
+// An answer's Openings field holds the number (Count) and hash of the passport's log entries per country. It covers the answer's
+// own country and every country that the passport has left. For a country that the passport has left, the values date from the
+// move. Comparing Openings shows whether two countries' answers are consistent.
 
 // Query holds the options of one Find call. Resolve uses the zero Query.
 type Query struct {
@@ -224,8 +222,8 @@ func (r *Resolver) cycleError(sources []*answer) error {
 	return r.inTransitError(sources, slices.MaxFunc(sources, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
 }
 
-// inTransitError returns the error for a passport that has not arrived anywhere. last is the answer of the registry
-// that it left most recently.
+// inTransitError returns the error for a passport that has not arrived anywhere. The "last" argument is the answer of the
+// registry that the passport left most recently.
 func (r *Resolver) inTransitError(sources []*answer, last *answer) error {
 	if last.purged() {
 		return r.deadEndError(sources)
@@ -253,7 +251,7 @@ func closingTimes(history *registry.Replay) map[registry.Country]registry.Millis
 	return times
 }
 
-// transfersOf returns the IDs of the transfer operations in history, for answer.Transfers. history is nil after a purge.
+// transfersOf returns the IDs of a history's transfer operations, for answer.Transfers. The history is nil after a purge.
 func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	if history == nil {
 		return nil
@@ -268,9 +266,9 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 }
 
 // closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is a
-// timestamp: the time of the restore that began the timeline. The timeline of the closing is therefore the one with the highest
-// number that is not later than the closing time. If the history was purged, or if a wrong clock has put the current timeline
-// number in the future, the result is the current timeline number.
+// timestamp: the time of the restore that began the timeline. The closing therefore belongs to the newest timeline that had begun
+// by the closing time. If the history was purged, or if a wrong clock has put the current timeline number in the future, the
+// result is the current timeline number.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {
@@ -298,7 +296,8 @@ func (a *answer) history() rollback.MoveHistory {
 		Openings: a.Openings, ClosedIn: a.ClosedIn, ClosedAt: a.ClosedAt, Transfers: a.Transfers}
 }
 
-// checkExtends checks that a's history extends the history that each source registry had when the passport left it.
+// checkExtends checks that the answer's history extends the history that each source registry had when the passport left that
+// registry.
 func (a *answer) checkExtends(sources []*answer) error {
 	for _, source := range sources {
 		switch a.history().ContinuityWith(source.history()) {

@@ -93,7 +93,7 @@ func (f *fixture) wantEndpoint(want string) {
 // endpoint is where Alice's strand points at the start.
 const endpoint = "https://vault.example/s/8f3c/"
 
-// wantError expects that a lookup fails with this kind of error, whose detail contains text.
+// wantError expects that a lookup fails with this kind of error, and that the error's detail contains the given text.
 func (f *fixture) wantError(id registry.ID, kind Kind, text string) *Error {
 	f.Helper()
 	return f.wantQueryError(Query{}, id, kind, text)
@@ -105,8 +105,8 @@ func (f *fixture) wantFreshError(id registry.ID, kind Kind, text string) *Error 
 	return f.wantQueryError(Query{Fresh: true}, id, kind, text)
 }
 
-// wantQueryError checks that a lookup with q fails with the given kind, and that text is the error's cause code or a substring of
-// its message.
+// wantQueryError checks that a lookup with q fails with the given kind of error. The given text must be the error's cause code,
+// or a substring of its message.
 func (f *fixture) wantQueryError(q Query, id registry.ID, kind Kind, text string) *Error {
 	f.Helper()
 	r, err := f.resolver.Find(f.Context(), string(id), q)

@@ -213,7 +213,8 @@ func (w *follower) backfill(ctx context.Context) *Error {
 		return nil
 	}
 
-	// backfillTimeout does not apply to the smallest step, so that this step succeeds on any link that is fast enough for a poll.
+	// The smallest step is exempt from backfillTimeout. A backfill can therefore make progress on any link that is fast enough
+	// for a poll.
 	began := time.Now()
 	if step > smallestStep {
 		var cancel func()

@@ -17,8 +17,8 @@ type FormerEndpoint struct {
 // formerEndpoint derives Result.FormerEndpoint from a history. It ignores undone operations.
 //
 // It also ignores an endpoint whose replacement uses a different protocol. The old endpoint may be a third party's WebDAV server,
-// which the provider has since moved behind a gate. Clients must not send their assertions to that server, because it could
-// replay them.
+// which the provider has since moved behind a gate. That server could replay any assertion that it receives, so clients must not
+// send it one.
 func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
 	var first registry.Endpoint
 	for _, o := range operations {

@@ -40,7 +40,7 @@ func (f *fixture) remembers(id registry.ID) bool {
 	return ok
 }
 
-// publishEdited publishes the registry's state, and passes each bundle about Alice through edit.
+// publishEdited publishes the registry's state, and passes each bundle about Alice through the "edit" function.
 func (f *fixture) publishEdited(edit func(*proof.Bundle)) {
 	v := f.Seal()
 	isAboutAlice := func(r *http.Request) bool { return strings.Contains(r.URL.Path, string(f.Alice)) }

@@ -83,9 +83,9 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 	return a, err
 }
 
-// cachePassport caches the history of the passport that the lookup has proved, or drops it if the passport has left the country
-// or was erased. The caller holds the record's lock and has checked that no higher count is stored, so a slow lookup cannot bring
-// an erased history back.
+// cachePassport caches the history of the passport that the lookup has proved. If the passport has left the country or was
+// erased, cachePassport drops the history instead. The caller must hold the record's lock, and must have checked that no higher
+// count is stored. That check keeps a slow lookup from bringing an erased history back.
 func (l *lookup) cachePassport(id registry.ID) {
 	s := l.record
 	switch {

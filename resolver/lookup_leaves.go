@@ -13,7 +13,8 @@ import (
 
 // This file reads a log's leaves from one node, for a follower. The results are stored in lookup.found.
 
-// readNewLeaves verifies the node's checkpoint, and reads up to limit leaves, starting where the follower's last state ends.
+// readNewLeaves verifies the node's checkpoint, and reads the leaves that follow the follower's last state, up to the given
+// limit.
 func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion, limit int64) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()

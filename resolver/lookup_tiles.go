@@ -12,8 +12,8 @@ import (
 )
 
 // sharedTiles fetches, in one round trip, the tiles for a consistency proof from the given size to the checkpoint. Each tile is
-// fetched in a shared step. At a slow node, lookups compute several proofs at once, mostly from the same tiles. If each fetched
-// its own copies, the node's queue would never drain.
+// fetched in a shared step. At a slow node, lookups compute several proofs at once, mostly from the same tiles. If each lookup
+// fetched its own copies, the node's queue would never drain.
 func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int64) (tileSet, error) {
 	tiles := tileSet{}
 	_, _ = of.Prefix(size, tiles) // a dry run, which lists the tiles
@@ -73,7 +73,7 @@ func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
 // intermediate checkpoint that the larger log is known to extend.
 //
 // While a lookup waits for tiles, another lookup may store a new checkpoint. The first lookup must then compare its own
-// checkpoint with the new one too, and extendsByTiles saves it a round trip.
+// checkpoint with the new one too. With extendsByTiles, that comparison needs no further round trip.
 func (c *proofCache) extendsByTiles(large, small treeHead) bool {
 	c.mu.Lock()
 	recent := slices.Clone(c.recentTiles)

@@ -268,7 +268,8 @@ func (r *prefetcher) makeRoom(at position) bool {
 	return r.fetcher.transportOf(q.country).Limits.ReserveBulkResponse(limit)
 }
 
-// idleTimeout returns how long lookups wait for a group whose node has stalled. It leaves time to retry on another node.
+// idleTimeout returns how long lookups wait for a group whose node has stalled. The timeout is short enough to leave time for a
+// retry on another node.
 func (r *prefetcher) idleTimeout(reg Registry) time.Duration {
 	if len(reg.Nodes) > 1 || r.fetcher.options.Silence > 0 {
 		return min(r.fetcher.options.Timeout/4, stall.HedgeDelay)

@@ -37,7 +37,8 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable,
 		"That policy was lost when the registry was restored: the operator must submit the policy again")
 
 // checkStatuses rejects a verified bundle if the record's status is signed by a removed accreditation key. If such a key signed
-// the status of one of the record's vault providers, that provider is added to l.lost, so that only its endpoints are withheld.
+// the status of one of the record's vault providers, the bundle is not rejected. Instead, that provider is added to l.lost, and
+// its endpoints are withheld.
 //
 // A bundle omits the entries that are already cached. Those entries need no check, because a rejected history is never cached.
 func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, shared *sharedChecks) error {

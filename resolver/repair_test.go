@@ -319,8 +319,8 @@ func TestChangeLostInRestoreCanBeRepaired(t *testing.T) {
 	}
 }
 
-// dropMark deletes the record's cached repair.Mark, which says who may repair it. This simulates a cache from an earlier release,
-// which stored no marks.
+// dropMark deletes the record's cached repair.Mark, which says who may repair the record. The cache then looks like one from an
+// earlier release, which stored no marks.
 func (d *repairFixture) dropMark() {
 	s := d.resolver.store.forCountry(rogue.DefaultCountry, nil)
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))

@@ -24,8 +24,8 @@ type Options struct {
 	ExclusiveCache bool
 
 	// MaxAge is the maximum age of a result, measured from its seal: the timestamp that the registry has signed into its log. The
-	// default and the upper limit is proof.MaxAge, 5 minutes. An idle registry adds a seal once a minute, so with a MaxAge below
-	// a minute, calls often fail with Stale.
+	// default is proof.MaxAge, 5 minutes, which is also the upper limit. An idle registry adds a seal once a minute, so with a
+	// MaxAge below a minute, calls often fail with Stale.
 	MaxAge time.Duration
 
 	// Refresh is the TTL of cached answers. Default: 1 minute. If it is negative, no answers are cached, but
@@ -49,10 +49,12 @@ type Options struct {
 	MaxStale time.Duration
 
 	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without a new
-	// request, for 1 s at first and for up to 20 s if the failure persists. After three records in a row are unreachable, the
-	// backoff applies to the whole country. Its cached answers are then returned at once, marked as stale, while a background
-	// fetch probes the country. Callers without a cached answer wait for that probe. If the breaker rejected a fetch shortly
-	// before, the outage probably continues. A lookup outside a Batch then waits only 1.25 s for a probe that gets no response.
+	// request, for 1 s at first and for up to 20 s if the failure persists.
+	//
+	// After three records in a row are unreachable, the backoff applies to the whole country. The country's cached answers are
+	// then returned at once, marked as stale, while a background fetch probes the country. Callers without a cached answer wait
+	// for that probe. If the breaker has recently rejected a fetch, the outage probably continues. In that case, a lookup outside
+	// a Batch waits only 1.25 s for a probe that gets no response.
 	Backoff bool
 
 	// OnFetch is called after each fetch from a country. The failure argument is nil if the answer was proved. For a followed

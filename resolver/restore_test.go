@@ -116,8 +116,8 @@ func TestLookupSucceedsIfRestoreLosesPolicy(t *testing.T) {
 	})
 }
 
-// A lookup can withhold a strand, but the Bundle method returns the raw proof and cannot. Bundle therefore fails as long as the
-// proof shows an acceptance whose withdrawal the resolver has seen.
+// A lookup can withhold a strand, but Resolver.Bundle cannot, because it returns the raw proof. If the resolver has seen a
+// withdrawal, Resolver.Bundle therefore fails for as long as the proof still shows the acceptance.
 func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true
@@ -183,7 +183,7 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 }
 
 // Each version of the policy has one accreditation key. The resolver sees three versions, and a restore then loses some of them.
-// The resolver refuses the keys that it saw removed until the restored registry has three versions again.
+// Until the restored registry has three versions again, the resolver refuses the keys whose removal it has seen.
 func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 	t.Parallel()
 	s := newStore(NewMemory(0), false).forCountry(rogue.DefaultCountry, nil)

@@ -50,9 +50,9 @@ func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subj
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts adds to l.pending each entry count that is higher in the verified answer. It also stores the repair marks of the
-// answer's records (see marks.go). If a restore has lost a change to a subject, that subject keeps its old count and is added to
-// l.lost. The error is errBehind if a concurrent call has proved a higher count.
+// collectCounts adds the verified answer's entry counts to l.pending, if they are higher than the known counts. It also stores
+// the repair marks of the answer's records (see marks.go). If a restore has lost a change to a subject, that subject keeps its
+// old count and is added to l.lost. The error is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	requested := merkle.RecordKey(string(id))
 	kinds, iats := subjectKinds(l.country, id, a)

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file finds a passport whose chain of moves is broken. Normally each country that a passport has
-// moved out of points to the next. If one of them has left the federation, it can no longer be queried, so the resolver
-// queries all other countries. The country that has left is called the ex-member here.
+// This file finds a passport whose chain of moves is broken. Normally each country that a passport has moved out of points to the
+// next country. A country that has left the federation can no longer be queried, and breaks that chain. The resolver then queries
+// all other countries. The country that has left is called the ex-member here.
 
 const (
 	searchesAtOnce          = 16   // countries that one search queries concurrently
@@ -111,8 +111,8 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 }
 
 // ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move out of
-// s.exMember, and has at least s.provedEntries entries in that country. An answer without a history is ignored: any country could
-// claim that it has erased the passport, or deleted its history after a move.
+// s.exMember, and has at least s.provedEntries entries from the stay in s.exMember. An answer without a history is ignored: any
+// country could claim that it has erased the passport, or has deleted the passport's history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
 		s.mu.Lock()

@@ -116,8 +116,8 @@ func (r *run) uncachedLoad(perSecond float64, lasts time.Duration) []call {
 	return calls
 }
 
-// lookUpWithRetries looks up ids, and retries those that returned no endpoint until the retry duration has passed. It honours
-// Retry-After.
+// lookUpWithRetries looks up the identifiers. If a lookup returns no endpoint, it is retried until the retry duration has passed.
+// The retries honour Retry-After.
 func (r *run) lookUpWithRetries(ids []registry.ID, retry time.Duration) call {
 	c := call{began: time.Now(), size: len(ids)}
 	for {

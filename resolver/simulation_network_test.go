@@ -116,7 +116,7 @@ func (n *network) listen(name string) {
 	n.t.Cleanup(func() { server.Close() })
 }
 
-// balance picks one of a load balancer's nodes. If server is not a load balancer, it returns server.
+// balance picks one of a load balancer's nodes. If the given server is not a load balancer, balance returns it unchanged.
 func (n *network) balance(server string) string {
 	if n.registries[server] == nil {
 		return server

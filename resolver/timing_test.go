@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// If node a has not responded after two seconds, the resolver also queries node b, and uses the first response. The next lookup
-// starts with the node that responded. The clock is virtual, so the durations are exact.
+// If node "a" has not responded after two seconds, the resolver also queries node "b", and uses the first response. The next
+// lookup starts with the node that responded. The clock is virtual, so the durations are exact.
 func TestLookupSkipsUnresponsiveNodeButWaitsForSlowNodes(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		for _, tt := range []struct {

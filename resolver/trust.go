@@ -116,8 +116,9 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 	return r, nil
 }
 
-// Demanding returns a Trust that overrides base's signers with those of a trust file, for the countries that the file lists. A
-// company can use it to require different witnesses from those in the root zone. Everything else comes from base.
+// Demanding returns a Trust that overrides the base Trust's signers with those of a trust file, for the countries that the file
+// lists. A company can use it to require different witnesses from those in the root zone. Everything else comes from the base
+// Trust.
 func Demanding(base Trust, requiredSigners *proof.Trust) Trust {
 	return demanding{base, requiredSigners, requiredSigners.Logs(), new(sync.Map)}
 }

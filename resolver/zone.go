@@ -13,8 +13,9 @@ import (
 )
 
 // This file compares the resolver's root zone with the version that a registry has recorded in its log. The root zone is the
-// signed list of all countries and their keys, which a board publishes. Each registry logs the version that it follows. So a
-// resolver can notice that its own copy is out of date, or that it was shown a different zone from the registry's.
+// signed list of all countries and their keys, which a board publishes. Each registry logs the version that it follows. The
+// comparison shows whether the resolver's copy is out of date, or whether the resolver and the registry were shown different
+// zones.
 
 // Zone describes the root zone that a Registry came from.
 type Zone struct {
@@ -96,8 +97,8 @@ func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
 	return l.proved.compareZones(l.country, l.zone)
 }
 
-// beginZoneCheck starts provePolicyAndZone. It does so at most once per DefaultRefresh, unless the zone versions conflict, in
-// which case every call starts it. The check runs in parallel with the lookup's own request, and l.verify waits for it.
+// beginZoneCheck starts provePolicyAndZone, normally at most once per DefaultRefresh. While the zone versions conflict, every
+// call starts a check. The check runs in parallel with the lookup's own request, and l.verify waits for it.
 func (l *lookup) beginZoneCheck() {
 	if l.zone == nil {
 		return

@@ -75,8 +75,8 @@ func (l *lookup) signOfNewerZone(failure error) string {
 }
 
 // diagnoseUnknownKey decides whether a verification failure may be due to an outdated root zone. The board admits a key before a
-// registry uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the
-// board has not admitted it. Any other error is returned unchanged.
+// registry uses it, but our copy of the zone can lag. An unknown key is therefore reported as Stale, until a refresh confirms
+// that the board has not admitted the key. Any other error is returned unchanged.
 func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 	// An unknown key shows up in one of two ways: it has signed a checkpoint, or the country's policy lists it.
 	key := l.unknownKeyIn(l.refused)

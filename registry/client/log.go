@@ -23,8 +23,8 @@ func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 }
 
 // CheckConsistency checks that the newer of two verified checkpoints extends the older. It fetches the few tiles that the check
-// needs. The error's kind is Unverifiable if the log has shrunk or forked, or if a tile is wrong. Otherwise it is NotFound, or
-// one of those common to all reads (see Record).
+// needs. The error's kind is Unverifiable if the log has shrunk or forked, or if a tile is wrong. If a fetch fails, the kind is
+// NotFound, or one of those common to all reads (see Record).
 func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkpoint) error {
 	tiles, err := c.FetchTiles(ctx, newer, func(blank merkle.Tiles) { _ = newer.Extends(older, blank) })
 	if err != nil {

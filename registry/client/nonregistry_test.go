@@ -92,8 +92,8 @@ func fixedResponse(status int, typ, body string) http.HandlerFunc {
 	}
 }
 
-// A response from a proxy or a web server is not mistaken for the registry's. It is not treated as a registry error, as a success
-// or as a reason to retry.
+// The client does not mistake a response from a proxy or a web server for the registry's. It does not treat such a response as a
+// registry error, a success or a reason to retry.
 func TestOtherServerIsNotMistakenForRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -74,7 +74,8 @@ func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.Histor
 // withoutRepeatedDisclosures returns a copy of entries that keeps only the last occurrence of each disclosure.
 //
 // A registry sends a public strand's disclosure with every operation that lists the strand. Parsing and tracking all these copies
-// would cost more than verifying the signatures, and the replay ends with the same disclosures without them.
+// would cost more than verifying the signatures. Dropping the earlier copies does not change which disclosures the replay ends
+// with.
 func withoutRepeatedDisclosures(entries []wire.HistoryEntry) []wire.HistoryEntry {
 	entries = slices.Clone(entries)
 	seen := map[string]bool{}
@@ -112,8 +113,8 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 }
 
 // policyUntilMove returns the policy to apply to entries up to the passport's next move. The client does not know the policy of a
-// country that the passport has left. For such a country, it assumes the longest possible recovery window: the time between the
-// transfer and the closing.
+// country that the passport has left, so it assumes the longest recovery window that the country can have had. That window is the
+// time from the transfer until the country closed the passport.
 func policyUntilMove(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000

@@ -178,8 +178,8 @@ func TestReplayReturnsGoneForErasedRecord(t *testing.T) {
 	}
 }
 
-// A registry repeats a public strand's disclosure in each operation. Replay parses it only once, and keeps the disclosure of a
-// removed strand that a recovery could restore.
+// A registry repeats a public strand's disclosure in each operation. Replay parses the disclosure only once. If a strand was
+// removed but a recovery could restore it, Replay keeps its disclosure.
 func TestReplayParsesEachDisclosureOnce(t *testing.T) {
 	t.Parallel()
 	sheet, phone := testkit.Key(), testkit.Key()

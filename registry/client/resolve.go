@@ -47,8 +47,8 @@ func (c *Client) Resolve(ctx context.Context, ids []registry.ID, onResult func(w
 	return nil
 }
 
-// maxHeldBytes limits the total size of the results that are buffered behind a line that is being retried. Results that do not
-// fit are requested again later.
+// maxHeldBytes limits the total size of the results that are buffered while an earlier identifier is being retried. Results that
+// do not fit are requested again later.
 const maxHeldBytes = 32 << 20
 
 // resolveBatch is one request of Resolve, with its retries.
@@ -344,7 +344,7 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 }
 
 // pendingRefusal returns an error that summarises the lines being retried. If any lines are rate-limited, the error's RetryAfter
-// comes from those lines. Using the long backoff of an unreachable country instead would use up the retry time of the
+// comes from those lines. An unreachable country has a long backoff, and waiting that long would leave no time to retry the
 // rate-limited lines.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
 	waits := map[int]time.Duration{} // the longest Retry-After, by status

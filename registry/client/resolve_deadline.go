@@ -11,8 +11,8 @@ import (
 
 // This file stops retries during a country's outage from using up Resolve's deadline, which the other identifiers need too.
 
-// outageDeadlines holds the retry deadline of each country that has been retried and is still down. A country that stays down
-// therefore keeps its first deadline. A country that recovers gets a new deadline at its next outage.
+// outageDeadlines holds the retry deadline of each country that is still down after a retry. A country keeps its first deadline
+// while it stays down. A country that recovers gets a new deadline at its next outage.
 type outageDeadlines map[registry.Country]time.Time
 
 // deadline returns the retry deadline for a line that has just failed because of an outage in country. It is zero if ctx has no
@@ -26,8 +26,8 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 		return deadline
 	}
 
-	// Halve the retry time again for each other country that is down. This leaves the caller at least a quarter of its time,
-	// however many outages there are.
+	// The retries get half of the remaining time. That share is halved for each other country that is down. The caller therefore
+	// keeps at least a quarter of its time, however many outages there are.
 	share := time.Until(end) / 2
 	for range down {
 		share /= 2

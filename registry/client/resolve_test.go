@@ -431,8 +431,8 @@ func TestCountryOutagesDoNotExhaustResolveDeadline(t *testing.T) {
 	}
 }
 
-// One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The retry time for the first
-// identifier ends before the line for the last arrives. The last identifier must still be retried.
+// The deadline is 70 s, and one response takes 37 s. The first and the last identifier in that response both hit an outage. The
+// first identifier's retry time is already over when the last line arrives. Resolve must still retry the last identifier.
 func TestLastLookupInSlowBatchIsRetried(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Bounds of the backoff between attempts. It doubles, with jitter, so that many clients do not retry at the same moment.
+// Bounds of the backoff between attempts. The backoff doubles after each attempt. It has jitter, so that many clients do not
+// retry at the same moment.
 const (
 	firstPause = 100 * time.Millisecond
 	lastPause  = 10 * time.Second

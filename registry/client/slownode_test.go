@@ -161,7 +161,8 @@ func TestClientKeepsSlowNodeUntilItStalls(t *testing.T) {
 	})
 }
 
-// The first node hangs. The second sends its headers at once and its four events 10 seconds later, and all must arrive.
+// The first node hangs. The second node sends its headers at once, and four events 10 seconds later. The client must receive all
+// four events.
 func TestStreamStaysOpenAfterFailover(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

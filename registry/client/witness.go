@@ -26,8 +26,8 @@ type Witness struct {
 }
 
 // Add requests a cosignature for a checkpoint, and returns the response's signature lines. The error may be a wire.WitnessSize.
-// Otherwise its kind is Unavailable if the witness does not respond, Unverifiable if the witness finds the checkpoint invalid, or
-// Forbidden for any other rejection. An Unavailable error carries the witness's Retry-After.
+// Any other error has the kind Unavailable if the witness does not respond, Unverifiable if the witness finds the checkpoint
+// invalid, or Forbidden for any other rejection. An Unavailable error carries the witness's Retry-After.
 func (w Witness) Add(ctx context.Context, request wire.AddCheckpoint) (string, error) {
 	status, body, err := w.request(ctx, http.MethodPost, wire.PathAddCheckpoint, request.Bytes())
 	size, sizeErr := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63)

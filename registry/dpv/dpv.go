@@ -45,7 +45,7 @@ func PersonalData(iri string) (Term, bool) {
 	return t, ok
 }
 
-// Purpose looks up a purpose of processing by its exact IRI. Special is always false for a purpose. Purpose is safe for
+// Purpose looks up a purpose of processing by its exact IRI. Term.Special is always false for a purpose. The function is safe for
 // concurrent use.
 func Purpose(iri string) (Term, bool) {
 	t, ok := purposes()[iri]

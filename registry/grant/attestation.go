@@ -64,7 +64,7 @@ func digestOf(disclosure string) registry.Digest {
 }
 
 // Sign signs the statement and returns it as an Attestation, with a disclosure for each claim. The signer must use one of the
-// attestor's signing keys, and Sign sets Iss from it. Sign returns the same errors as ParseAttestation.
+// attestor's signing keys. Sign sets Iss to the signer's identifier, and returns the same errors as ParseAttestation.
 func (a Attested) Sign(signer Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
 		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
@@ -158,7 +158,7 @@ func (p *attestationPayload) check() error {
 	return err
 }
 
-// disclose parses a disclosure, and adds its claim to a.
+// disclose parses a disclosure, and adds its claim to the attestation.
 func (a *Attestation) disclose(text string) error {
 	var parts []any
 	plain, err := jws.DecodeBase64(text)
@@ -200,7 +200,7 @@ func (a *Attestation) Show(claimsToDisclose ...string) string {
 	return text
 }
 
-// Verify checks that the attestation is currently valid for this passport. attestor is the verified record of
+// Verify checks that the attestation is currently valid for this passport. The "attestor" argument is the verified record of
 // a.Iss. The error is attestor.Unproved, NotYours, AttestorInactive, KeyGone, FalseLink or LinkExpired.
 func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time) error {
 	switch {

@@ -98,7 +98,7 @@ func (a Accesses) Reading(now time.Time) bool {
 	return since >= -skew && since < int64(AccessLength/time.Second)
 }
 
-// Add returns a copy of a that includes a new access starting at now.
+// Add returns a copy of the accesses, with a new access that starts at the given time.
 func (a Accesses) Add(action Action, limit registry.Frequency, now time.Time) Accesses {
 	if action == Read {
 		a.Read = now.Unix()

@@ -66,7 +66,7 @@ func (e *Error) Error() string { return e.Detail }
 func (e *Error) Unwrap() error { return e.Reason }
 
 // CauseCode returns a stable code for why the request failed, such as "disk-full". New codes may be added. An empty result means
-// that the cause is unknown, so it does not rule out any of the causes that have codes.
+// that the cause is unknown. The failure may still have one of the causes that have codes.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As find the cause code in Cause, for use within this module. It matches no other target.

@@ -123,7 +123,7 @@ func TestExamplesInFormatSpecAreReproducible(t *testing.T) {
 
 	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 
-	// The part helper decodes the header (0) or the payload (1) of a JWS.
+	// part decodes the header (i = 0) or the payload (i = 1) of a JWS.
 	part := func(text string, i int) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[i]))) }
 	signature := func(text string) string { return strings.Split(text, ".")[2] }
 

@@ -82,9 +82,9 @@ func Parse(text string) (*Grant, error) {
 // Text returns the grant as a compact JWS. An ES256 signature is in low-S form: see jws.Normalize.
 func (g *Grant) Text() string { return g.message.Compact() }
 
-// Verify checks the signature with the grant key listed under KeyID in the passport's verified record, and
-// returns that key. It accepts a retired key, because Check decides whether the grant was deposited before
-// the key was retired. The error is KeyGone, or of kind BadSignature.
+// Verify checks the grant's signature, and returns the signing key. The passport's verified record must list that key under
+// KeyID, as a grant key. Verify accepts a retired key, because Check decides whether the grant was deposited before the key was
+// retired. The error is KeyGone, or of kind BadSignature.
 func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
 	key, public, err := lookupKey(g.Iss, passport, g.KeyID, registry.UseGrant)
 	if err == nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // jwt is a request or an assertion. Third-party libraries produce these JWTs, so they are parsed more leniently than the rules in
-// registry/DESIGN.md allow. That is safe because they are not stored, and are never identified by their hash.
+// registry/DESIGN.md allow. Lenient parsing is safe because these JWTs are not stored, and are never identified by their hash.
 type jwt struct {
 	header struct {
 		Alg  string         `json:"alg"`
@@ -112,7 +112,7 @@ func (t *jwt) check() (err error) {
 	return err
 }
 
-// checkTime checks that the JWT is valid now, and that its lifetime is at most life seconds.
+// checkTime checks that the JWT is valid now. The "life" argument is the longest allowed lifetime, in seconds.
 func (t *jwt) checkTime(now, life int64) error {
 	iat := int64(t.Iat)
 	nbf := int64(t.Nbf)

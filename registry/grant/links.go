@@ -121,8 +121,8 @@ func (c *Content) needs() Permission {
 	return p
 }
 
-// Shown returns the attestations in Links. They may still be forged: see Attestation.Verify. It skips malformed
-// ones, which occur only in content that Parse has not checked.
+// Shown returns the attestations in c.Links, which may still be forged: see Attestation.Verify. Shown skips malformed
+// attestations. Those occur only in content that Parse has not checked.
 func (c *Content) Shown() (all []*Attestation) {
 	for _, text := range c.Links {
 		if a, err := ParseAttestation(text); err == nil {

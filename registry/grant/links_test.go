@@ -58,7 +58,7 @@ func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 	plain := string(must(jws.DecodeBase64(strings.TrimSuffix(own, "~"))))
 	altered := jws.EncodeBase64([]byte(strings.Replace(plain, iban, "GB82WEST12345698765432", 1)))
 
-	// The resign helper makes one replacement in the attestation's payload, and signs it again with this typ.
+	// resign makes one replacement in the attestation's payload, and signs the payload again with the given typ header.
 	resign := func(typ, old, by string) string {
 		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
 		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
@@ -133,8 +133,9 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 	}
 }
 
-// An attestation is valid for 90 days if an active attestor signed it with a key that was valid at the time. It stays valid if
-// the key is retired later, but not if the key is declared stolen. A case whose want field is empty must verify.
+// An attestation is valid for 90 days if an active attestor signed it with a key that was valid at the time. The attestation
+// stays valid if the key is retired later, but not if the key is declared stolen. An empty "want" field means that verification
+// must succeed.
 func TestExpiredOrUntrustedAttestationIsRejected(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	hour := registry.MillisOf(now.Add(time.Hour))

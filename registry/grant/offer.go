@@ -142,8 +142,9 @@ func (c *offerClaims) check() error {
 // Text returns the offer as it was signed.
 func (o *Offer) Text() string { return o.jwt.text }
 
-// Check validates an offer. A wallet host calls it before forwarding the offer, and a wallet calls it before letting the holder
-// accept. The company argument is the verified record of o.Company. Check returns Expired, or the same errors as Request.Check.
+// Check validates an offer. A wallet host calls Check before it forwards the offer, and a wallet calls Check before it lets the
+// holder accept. The "company" argument is the verified record of o.Company. Check returns Expired, or the same errors as
+// Request.Check.
 func (o *Offer) Check(company Party, now time.Time) error {
 	switch {
 	case !now.Before(o.Expires):

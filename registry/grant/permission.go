@@ -137,7 +137,7 @@ func subset(some, all []string) bool {
 	return !slices.ContainsFunc(some, func(s string) bool { return !slices.Contains(all, s) })
 }
 
-// check validates p's format. Its argument says whether p belongs to an open grant.
+// check validates p's format. The "open" argument is true if p belongs to an open grant.
 func (p Permission) check(open bool) error {
 	if len(p.Actions) == 0 {
 		return invalid("the permission's field 'actions' is empty: expected read, append or both")

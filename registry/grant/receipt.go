@@ -176,8 +176,8 @@ func (c *ReceiptContent) check() error {
 // Chains holds the last receipt of each grant, in order to check that receipts form a chain.
 type Chains map[Name]*Receipt
 
-// Add checks that the receipt is the next of its grant. The caller must verify it first. After a gap or a fork,
-// the chain continues from this receipt, so each fault is reported once. The error's kind is Unverifiable.
+// Add checks that the receipt comes next in its grant's chain. The caller must verify the receipt's signature first. After a gap
+// or a fork, the chain continues from this receipt, so each fault is reported once. The error's kind is Unverifiable.
 func (c Chains) Add(receipt *Receipt) error {
 	last := c[receipt.Grant]
 	if last != nil && last.Name == receipt.Name {

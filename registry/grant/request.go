@@ -272,11 +272,11 @@ func onDomain(address, domain string) bool {
 	return u.Scheme == "https" && strings.HasSuffix("."+strings.ToLower(u.Hostname()), "."+domain)
 }
 
-// Approve returns the content of a grant that approves the request, for strands at one provider.
-// If lifetime is 0 or exceeds the requested lifetime, the requested lifetime is used.
+// Approve returns the content of a grant that approves the request, for strands at one provider. If the "lifetime" argument is 0
+// or exceeds the requested lifetime, the grant gets the requested lifetime.
 //
-// If the request has links, set Links in the result: see Attestation.Show. If it has shapes, the holder may choose
-// a later Since.
+// If the request asks for identity links, set Links in the result: see Attestation.Show. If the request has shapes, the holder
+// may choose a later Since.
 func (r *Request) Approve(provider registry.ID, strandPaths []string, companyEpoch uint64, lifetime registry.Days,
 	now time.Time) Content {
 	if lifetime <= 0 || lifetime > r.Life {

@@ -30,7 +30,7 @@ const (
 
 const skew = int64(ClockSkew / time.Second)
 
-// Name is the ID of a grant or a receipt. As for any signed object, it is the hash of the signing input.
+// Name is the ID of a grant or a receipt. Like the ID of any signed object, it is the hash of the signing input.
 type Name string
 
 // ParseName checks the format of a grant or receipt ID. The error's kind is Invalid.

@@ -9,7 +9,7 @@ import (
 func TestDecodeBase64AcceptsOnlyCanonicalInput(t *testing.T) {
 	t.Parallel()
 
-	// Round trips of all short lengths, with bytes that encode to - and _.
+	// Round trips of all short lengths, with bytes that encode to "-" and "_".
 	for n := range 70 {
 		in := bytes.Repeat([]byte{0xfb, 0xff, 0x3e}, 30)[:n]
 		text := EncodeBase64(in)

@@ -44,8 +44,8 @@ func DecodeJSON(data []byte, v any) error {
 	return nil
 }
 
-// scanJSON finds the first null, non-integer number or too deeply nested value. It returns the offset and a description of the
-// problem, or "" if there is none. It parses only enough JSON to skip strings. That suffices, because json.Unmarshal rejects
+// scanJSON finds the first null, non-integer number or too deeply nested value. It returns the problem's offset and description.
+// The description is "" if there is no problem. scanJSON parses only enough JSON to skip strings, because json.Unmarshal rejects
 // invalid JSON afterwards.
 func scanJSON(data []byte) (at int, what string) {
 	depth := 0

@@ -60,8 +60,8 @@ func (k PublicKey) Ed25519() ed25519.PublicKey { return slices.Clone(k.ed) }
 // point in the prime-order subgroup, so points of small or mixed order are rejected. A P-256 key must be the compressed encoding
 // of a point on the curve. The error's kind is Invalid.
 //
-// Parsing an Ed25519 key costs about a third as much as verifying a signature, and a P-256 key less (BenchmarkParseMultikey). So
-// cache the result if you need the same key again.
+// Cache the result if you need the same key again. Parsing an Ed25519 key costs about a third as much as verifying a signature.
+// Parsing a P-256 key costs less (BenchmarkParseMultikey).
 func ParseMultikey(s string) (PublicKey, error) {
 	if len(s) == 0 || len(s) > MaxMultikeyLen || s[0] != 'z' {
 		return PublicKey{}, invalid("key %s: expected a Multikey, z6Mk… or zDn…, of at most %d bytes", quoted(s), MaxMultikeyLen)
@@ -150,8 +150,8 @@ func newEd25519(b []byte) (PublicKey, error) {
 	return PublicKey{alg: Ed25519, ed: bytes.Clone(b)}, nil
 }
 
-// belowFieldPrime reports whether y is below 2^255-19. b is y in little-endian bytes, with the sign of x in the top bit.
-// Re-encoding the point would also detect this, but costs a field inversion.
+// belowFieldPrime reports whether y is below 2^255-19. The argument b is y in little-endian bytes, with the sign of x in the top
+// bit. Re-encoding the point would also detect a y that is too large, but costs a field inversion.
 func belowFieldPrime(b []byte) bool {
 	if b[31]&0x7f != 0x7f || b[0] < 0xed {
 		return true

@@ -37,7 +37,7 @@ func fromHex(tb testing.TB, s string) []byte {
 	return b
 }
 
-// wantError fails the test unless err is an *Error of the given kind whose message contains part.
+// wantError fails the test unless err is an *Error of the given kind, and its message contains the given substring.
 func wantError(tb testing.TB, err error, kind Kind, part string) {
 	tb.Helper()
 	var e *Error

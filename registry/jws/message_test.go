@@ -211,8 +211,8 @@ func TestParseValidatesHeader(t *testing.T) {
 		})
 	}
 
-	// The signature covers the bytes of the header. So members may come in any order, and white space and
-	// escapes are allowed.
+	// Members may come in any order, and white space and escapes are allowed. The header needs no canonical form, because the
+	// signature covers its exact bytes.
 	for _, header := range []string{
 		`{"typ":"t","kid":"k","alg":"ES256"}`,
 		"{\r\n \"alg\": \"ES256\", \"kid\": \"k\", \"typ\": \"t\" }\n",

@@ -13,7 +13,7 @@ import (
 // change. The disclosures of an SD-JWT may follow the JWS.
 //
 // Call Normalize on a JWS received from its signer, and store the result. Do not call it on a JWS from a log or a proof, because
-// their hashes cover the exact signature.
+// the hashes in logs and proofs cover the exact signature.
 //
 // Input that has no high-S ES256 signature, including a malformed JWS, is returned unchanged. The input is never modified.
 func Normalize(compactJWS []byte) []byte {

@@ -27,8 +27,8 @@ const maxPEM = 4096
 
 const pemType = "PRIVATE KEY"
 
-// PrivateKey is a [Signer] that holds its secret in memory, or an [ExternalKey]. Printing or logging it shows only its public
-// Multikey. The zero value holds no key. It is safe for concurrent use.
+// PrivateKey is a [Signer] that holds its secret in memory, or an [ExternalKey]. It is safe for concurrent use. Printing or
+// logging a PrivateKey shows only its public Multikey. The zero value holds no key.
 type PrivateKey struct {
 	public PublicKey
 	// The secret is held in a function so that fmt cannot print it. For an unexported field, fmt ignores String methods and
@@ -118,8 +118,8 @@ func newPrivateKey(key any) (PrivateKey, error) {
 }
 
 // PEM returns the key in the form that [ParsePrivateKey] reads. The bytes for a given key must never change, because wallets
-// derive a secret from those bytes, with which they distinguish decoys from strands (registry/wallet/decoys.go). The error's kind
-// is Invalid for the zero value and for an [ExternalKey].
+// derive a secret from them. A wallet uses that secret to distinguish decoys from strands (registry/wallet/decoys.go). The
+// error's kind is Invalid for the zero value and for an [ExternalKey].
 func (k PrivateKey) PEM() ([]byte, error) {
 	if k.IsExternal() {
 		return nil, invalid("the key %s is kept by an agent or a hardware module, but this use needs a key in a file", k.public)

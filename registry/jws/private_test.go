@@ -247,7 +247,7 @@ func TestSignRejectsBadSignaturesAndEmptyFields(t *testing.T) {
 	}
 }
 
-// Half of all raw P-256 signatures have a high s. Sign must replace it with the low s.
+// Half of all raw P-256 signatures have a high s. Sign must convert those signatures to the low-S form.
 func TestES256SignaturesHaveLowS(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)

@@ -106,8 +106,8 @@
 //
 // This layout minimises writes. Storing tree nodes or whole buckets would multiply the bytes written for each new passport, since
 // keys are random, and the changes in one batch rarely share a bucket. Buckets are split when they grow, and not at a fixed
-// depth. Otherwise an attacker could search for thousands of identifiers whose keys share a prefix, and make every update among
-// them slow.
+// depth. With a fixed depth, an attacker could search for thousands of identifiers whose keys share a prefix, and make every
+// update among them slow.
 //
 // While the registry accepts new writes, it must still be able to prove the published map, and the sealed map that is waiting for
 // cosignatures. The in-memory tree is immutable, so an older [Map] is just a value that the caller still holds. Below that tree,
@@ -122,8 +122,8 @@
 //	row = row.WithOpening(newSize, opening, published, sealed)   // once for each subject: store the row
 //	m, err = m.Update(newSize, changes, rows, saveBucket)        // all in one database batch
 //
-// Commit the batch before the next Update, which reads the rows that this batch wrote. So a seal should be the last entry of its
-// batch.
+// Commit the batch before the next Update, which reads the rows that this batch wrote. A seal needs an Update to compute its
+// map root, so a seal should be the last entry of its batch.
 //
 // Start reading at leaf.go and opening.go. Then log.go has the log, map.go the map, and prove.go its proofs.
 package merkle

@@ -15,7 +15,7 @@ type badLeaf struct {
 
 // badLeaves returns encodings that ParseLeaf must reject.
 func badLeaves(leaf, seal Leaf) []badLeaf {
-	// The change helper returns l with one byte replaced. A leaf has 82 bytes: byte 0 is its version, and byte 1 its type.
+	// change returns the leaf's bytes with one byte replaced. A leaf has 82 bytes: byte 0 is its version, and byte 1 its type.
 	change := func(l Leaf, at int, b byte) []byte {
 		l.b[at] = b
 		return l.Bytes()

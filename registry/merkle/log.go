@@ -34,8 +34,8 @@ type TileSegment struct {
 	Hashes []byte // 32 bytes each
 }
 
-// OpenLog loads the log of the first size leaves from its tiles. The caller must compare the result's root with the known root.
-// The error's kind is Invalid for a size out of range, and Damaged if a tile is too short.
+// OpenLog loads the log at the given size from its tiles. The caller must compare the result's root with the known root. The
+// error's kind is Invalid for a size out of range, and Damaged if a tile is too short.
 func OpenLog(size int64, tiles Tiles) (Log, error) {
 	if size < 0 || size > maxSize {
 		return Log{}, errorf(Invalid, "the log size %d is out of range: it is negative or too large", size)
@@ -153,7 +153,8 @@ func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// CheckInclusion verifies an inclusion proof: that the log with this size and root has leaf at index. The error's kind is Unproven.
+// CheckInclusion verifies an inclusion proof: that the log with this size and root has the given leaf at the given index. The
+// error's kind is Unproven.
 func CheckInclusion(proof []Hash, logSize int64, root Hash, index int64, leaf Leaf) error {
 	if logSize > maxSize || tlog.CheckRecord(proof, logSize, root, index, leaf.Hash()) != nil {
 		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, logSize)
@@ -162,7 +163,8 @@ func CheckInclusion(proof []Hash, logSize int64, root Hash, index int64, leaf Le
 }
 
 // CheckConsistency verifies a consistency proof: that the log with this size and root extends the log with oldSize and oldRoot.
-// The error's kind is Unproven. It always fails if oldSize is 0: every log extends the empty log, so that case needs no proof.
+// The error's kind is Unproven. The check always fails if oldSize is 0. That case needs no proof, because every log extends the
+// empty log.
 func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
 	if size > maxSize || tlog.CheckTree(proof, size, root, oldSize, oldRoot) != nil {
 		return errorf(Unproven, "the consistency proof is invalid: "+

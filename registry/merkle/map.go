@@ -6,9 +6,9 @@ import (
 	"sort"
 )
 
-// Map is the map at one log size. It holds the upper levels of the tree, down to buckets of a few subjects each, whose contents
-// are read from Rows. The zero Map is empty, at size 0. A Map is immutable, so it is safe for concurrent use, and it stays valid
-// while newer maps are derived from it. Maps share their unchanged subtrees.
+// Map is the map at one log size. It holds the upper levels of the tree, down to buckets of a few subjects each. A bucket's
+// contents are read from Rows. The zero Map is empty, at size 0. A Map is immutable, so it is safe for concurrent use, and it
+// stays valid while newer maps are derived from it. Maps share their unchanged subtrees.
 type Map struct {
 	size int64
 	top  tree

@@ -2,7 +2,7 @@ package merkle
 
 import "math/bits"
 
-// prefix is the leading bits of a key. The remaining bits of key are zero.
+// prefix is the leading bits of a key. The remaining bits of its "key" field are zero.
 type prefix struct {
 	key  Key
 	bits int

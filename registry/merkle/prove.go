@@ -11,7 +11,7 @@ const (
 const stepSize = 1 + 32
 
 // Prove returns the proof of a subject's opening, or of its absence. VerifyMapProof verifies the proof. The rows must still
-// contain the openings that this map uses. They can come from any database snapshot that was taken while Row.WithOpening was
+// contain the openings that this map uses. The rows can come from any database snapshot that was taken while Row.WithOpening was
 // still keeping those openings.
 //
 // The error's kind is Damaged if the rows do not match the map.
@@ -105,8 +105,8 @@ func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
 }
 
 // checkPath checks that the steps lead from the root to the leaf node with the key "end" and the given value. It also checks that
-// the key k takes the same path. If k differs from "end", that proves k absent: were both keys in the map, the path would branch
-// at the first bit in which they differ.
+// the key k takes the same path. If k differs from "end", the shared path proves that k is absent. If both keys were in the map,
+// their paths would separate at the first bit in which the keys differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",

@@ -2,9 +2,9 @@ package merkle
 
 import "encoding/binary"
 
-// Row is a subject's stored row. It holds the newest opening, and the older openings that older maps still need, as a list of
-// versions, newest first. A version is the log size after the leaf (8 bytes), followed by the opening (41 bytes). An empty Row
-// has no versions.
+// Row is a subject's stored row: a list of versions, newest first. It holds the newest opening, and the older openings that older
+// maps still need. A version is the log size from which an opening applies (8 bytes), followed by that opening (41 bytes). An
+// empty Row has no versions.
 type Row []byte
 
 const versionSize = 8 + openingSize

@@ -45,7 +45,7 @@ func (s *source) read(p prefix, hash Hash) error {
 // change applies changes to the subjects that were just read.
 func (s *source) change(changes []Change) {
 	old := s.next
-	read := len(s.next) // the changed list is built after the subjects that were read, in the same slice
+	read := len(s.next) // the changed list is appended to the old list, in the same slice
 	for _, c := range changes {
 		for ; len(old) > 0 && compare(&old[0].key, &c.Key) <= 0; old = old[1:] {
 			if old[0].key != c.Key {

@@ -9,7 +9,7 @@ import (
 // Key identifies a subject, both in the log's leaves and in the map. Keys are hashes, so they do not reveal passport identifiers.
 type Key [32]byte
 
-// RecordKey returns the key of a passport or an organisation. id is its identifier, did:dcann:….
+// RecordKey returns the key of a passport or an organisation, given its identifier (did:dcann:…).
 func RecordKey(id string) Key { return sha256.Sum256([]byte(id)) }
 
 // StrandKey returns the key of a passport's strand. Only someone who knows the disclosure can compute it.
@@ -17,7 +17,7 @@ func StrandKey(passport, disclosure string) Key {
 	return sha256.Sum256([]byte("dcann-strand-v1\n" + passport + "\n" + disclosure))
 }
 
-// CredentialKey returns the key of a credential with these claims. issuer must not contain a newline.
+// CredentialKey returns the key of a credential with these claims. The issuer must not contain a newline.
 func CredentialKey(issuer, subject string) Key {
 	return sha256.Sum256([]byte("dcann-credential-v1\n" + issuer + "\n" + subject))
 }

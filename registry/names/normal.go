@@ -29,9 +29,9 @@ var letters = sync.OnceValue(func() forms {
 // firstMark is the lowest code point that can combine with a preceding character.
 const firstMark = 0x300
 
-// Normalize returns name in Unicode normalisation form NFC, which composes a letter and its marks into one character where
-// possible. Some keyboards and file systems write "é" as two characters. That looks the same as the single character, but is a
-// different string. For characters that Check rejects, the result may differ from NFC.
+// Normalize returns the name in Unicode normalisation form NFC, which composes a letter and its marks into one character where
+// possible. Some keyboards and file systems write "é" as two characters. The pair looks the same as the single character, but is
+// a different string. For characters that Check rejects, the result may differ from NFC.
 func Normalize(name string) string {
 	if !strings.ContainsFunc(name, func(c rune) bool { return c >= firstMark }) {
 		return name

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// padTrees adds filler to the map and the log, so that the proofs for keys and for the next seal are as long as in a registry of
-// ten million passports: 24 siblings on a map path, and 12 on a log path.
+// padTrees adds filler to the map and the log. The proofs for the given keys and for the next seal are then as long as in a
+// registry of ten million passports: 24 siblings on a map path, and 12 on a log path.
 func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, k := range keys {

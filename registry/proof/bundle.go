@@ -244,9 +244,9 @@ func (e *Entry) leaves() uint64 {
 	return 1
 }
 
-// SkipTo drops the entries for the record's first verifiedLeaves leaves. It does nothing if that position
-// falls between two leaves of one entry. The dropped entries need no check, because Verify compares the client's own history with
-// the map.
+// SkipTo drops the entries that the client has already verified. The argument verifiedLeaves is the number of log leaves that
+// those entries produce. SkipTo does nothing if the cut would fall between two leaves of one entry. The dropped entries need no
+// check, because Verify compares the client's own history with the map.
 func (h *History) SkipTo(verifiedLeaves uint64) {
 	at := h.From
 	rest := h.Entries

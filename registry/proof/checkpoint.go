@@ -69,8 +69,8 @@ func (b *Bundle) Checkpoint() (Checkpoint, error) {
 // ErrOtherRoot means that a stored log is intact, but its root hash at the given size differs from the expected hash.
 var ErrOtherRoot = errors.New("the stored log has another root hash than expected")
 
-// Extends checks that c is consistent with an older checkpoint of the same origin. tiles serves c's log, and need not be trusted.
-// Errors from tiles are passed through; all others are of kind Unverifiable.
+// Extends checks that c is consistent with an older checkpoint of the same origin. The tiles are those of c's log, and need not
+// be trusted. An error from reading a tile is returned unchanged. All other errors are of kind Unverifiable.
 func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 	switch {
 	case c.Origin != older.Origin:
@@ -97,8 +97,9 @@ type Prefix struct {
 	ConsistencyProof []merkle.Hash `json:"growth"` // from the prefix to the whole log (RFC 6962)
 }
 
-// Prefix returns the root and consistency proof for the first prefixSize leaves of the log, where 1 <= prefixSize <= c.Size.
-// tiles serves c's log, and need not be trusted. Errors from tiles are passed through; all others are of kind Unverifiable.
+// Prefix returns the root and consistency proof for the first prefixSize leaves of the log, where 1 <= prefixSize <= c.Size. The
+// tiles are those of c's log, and need not be trusted. An error from reading a tile is returned unchanged. All other errors are
+// of kind Unverifiable.
 func (c Checkpoint) Prefix(prefixSize int64, tiles merkle.Tiles) (Prefix, error) {
 	p := Prefix{Size: prefixSize, Root: c.Root}
 	if prefixSize == c.Size {

@@ -46,8 +46,8 @@ func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	return &both
 }
 
-// IsFirstQuorum is like IsQuorum, but if t is the result of a.WithWitnessesOf(b), it tests only the quorum of a. It is the same
-// as IsQuorum if that quorum requires no cosignature, or if t did not come from WithWitnessesOf.
+// IsFirstQuorum is like IsQuorum, but if t is the result of t1.WithWitnessesOf(t2), it tests only t1's quorum. IsFirstQuorum is
+// the same as IsQuorum if t1's quorum requires no cosignature, or if t did not come from WithWitnessesOf.
 func (t *Trust) IsFirstQuorum(witnessNames map[string]bool) bool {
 	return t.has(cmp.Or(t.firstQuorum, t.quorum), witnessNames)
 }

@@ -26,8 +26,8 @@
 //
 // # Reusing earlier results
 //
-// A client that keeps each verified [Subject] downloads less and detects more. It passes them to Verify as [Known], and requests
-// only the entries after [Subject.From]. An unchanged record then needs no entries, and a changed one only the new entries.
+// A client that keeps each verified [Subject] downloads less and detects more. The client passes those subjects to Verify as
+// [Known], and requests only the entries after [Subject.From]. A bundle then holds only the record's new entries, if any.
 // Verify also detects a registry that retracts what it proved earlier. To return a strand's endpoints, Verify needs the provider's
 // history. If Verify withholds a strand as [ProviderUnproved], verify the provider's bundle first.
 package proof

@@ -15,8 +15,8 @@ func TestVerifyRefusesFlippedBits(t *testing.T) {
 	flipBits(t, 1)
 }
 
-// flipBits flips one bit at a time in the JSON of two bundles, and expects each result to be rejected. The parameter parts is the
-// number of bytes to try in each group of 16, so 16 tries every byte.
+// flipBits flips one bit at a time in the JSON of two bundles, and expects each result to be rejected. The "parts" argument is
+// the number of bytes to try in each group of 16. A value of 16 tries every byte.
 func flipBits(t *testing.T, parts int) {
 	s := newScene(t)
 

@@ -83,7 +83,7 @@ func (v *verifier) close(s *Subject, e *Entry, under policies) error {
 	return s.add(merkle.TypeMoved, s.history.Lineage().Seq, e, e.Salt)
 }
 
-// arrive validates the arrival that follows a closing. Its leaf and all later ones are in the destination's log.
+// arrive validates the arrival that follows a closing. The arrival's leaf and all later leaves are in the destination's log.
 func (v *verifier) arrive(s *Subject, e *Entry) error {
 	a, err := registry.ParseArrival([]byte(e.JWS))
 	switch {
@@ -146,8 +146,8 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 // history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn maps each country from which the passport has completed a move to that country's timeline number when it last closed
-// the passport. The map is never nil, and belongs to the caller.
+// ClosedIn returns a map with an entry for each country from which the passport has completed a move. The value is the timeline
+// number that the country had when it last closed the passport. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	numbers := map[registry.Country]uint64{}
 	maps.Copy(numbers, s.closedIn)

@@ -79,9 +79,9 @@ type policyInForce struct {
 	first bool // the entry may be older than the first policy
 }
 
-// at returns the policy that applied to entries logged at t. If the policy changed at t, the result allows whatever the old or
-// the new policy allows, because log entries with the same timestamp (from one Raft entry) have no known order. The recovery
-// window is the new policy's, which is never shorter.
+// at returns the policy that applied to entries logged at the time t. Log entries with the same timestamp (from one Raft entry)
+// have no known order. If the policy changed at t, the result therefore allows whatever the old or the new policy allows. The
+// result has the new policy's recovery window, which is never shorter than the old one.
 func (ps policies) at(t registry.Millis) policyInForce {
 	next := slices.IndexFunc(ps, func(p inForce) bool { return p.from > t })
 	if next < 0 {

@@ -231,7 +231,8 @@ type EntryError struct {
 
 func (EntryError) Error() string { return "an entry of the log is invalid" }
 
-// reasonError wraps the error in its refusal field, and keeps that error's message. errors.Is and errors.As match both fields.
+// reasonError attaches a reason to an error. Its message is that of the error in the "refusal" field. errors.Is and errors.As
+// match both fields.
 type reasonError struct{ refusal, reason error }
 
 func (e reasonError) Error() string   { return e.refusal.Error() }

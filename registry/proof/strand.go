@@ -41,7 +41,7 @@ func (v *verifier) strands(b *Bundle) error {
 	return v.strandsIn(b, record, &v.answer.Strands)
 }
 
-// version verifies the strands of a bundle that sets Version. history is the record's history, and can be nil.
+// version verifies the strands of a bundle whose Version field is set. The record's history can be nil.
 func (v *verifier) version(b *Bundle, history *registry.Replay) error {
 	if history != nil {
 		for _, o := range history.Operations() {

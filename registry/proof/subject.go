@@ -142,8 +142,8 @@ func (s *Subject) OrgStatus() registry.OrgStatus {
 // or if only its opening was verified.
 func (s *Subject) History() *registry.Replay { return s.history }
 
-// Extends reports whether s provably begins with the entries that earlier commits to. If s has no history, the result is true
-// only if earlier is empty or equals s.Opening.
+// Extends reports whether the subject's log entries provably begin with the entries that an earlier opening commits to. If s has
+// no history, the result is true only if the earlier opening is empty or equals s.Opening.
 func (s *Subject) Extends(earlier merkle.Opening) bool {
 	return earlier.Count == 0 || earlier == s.Opening || slices.Contains(s.chains, earlier.Chain)
 }
@@ -177,7 +177,7 @@ func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
 	return nil
 }
 
-// endsIn reports whether e is the subject's last entry. chain is the hash chain of the preceding entries.
+// endsIn reports whether e is the subject's last entry, given the hash chain of the preceding entries.
 func (s *Subject) endsIn(t merkle.Type, e *Entry, chain Bytes32) bool {
 	before := merkle.Opening{Count: s.Opening.Count - 1, Chain: merkle.Hash(chain)}
 	leaf, err := leafOf(t, s.Key, before.Count, e, e.Salt)

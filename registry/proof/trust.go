@@ -264,8 +264,9 @@ func (p *trustParser) witness(name, key, url string) error {
 }
 
 // first returns an error if a public key appeared on an earlier line, even under another name. A repeated key would let one
-// witness count twice, or a log be its own witness. As an exception, a registry may keep its key across a restore. The parameter
-// log is the registry's origin without the timeline number, or "" for a witness. The caller has checked the syntax of key.
+// witness count twice, or a log be its own witness. As an exception, a registry may keep its key across a restore. The "log"
+// argument is the registry's origin without the timeline number, or "" for a witness. The caller must have checked the key's
+// syntax.
 func (p *trustParser) first(key, log string) error {
 	name, rest, _ := strings.Cut(key, "+")
 	hash, encoded, _ := strings.Cut(rest, "+")
@@ -327,7 +328,7 @@ func (p *trustParser) define(name string) error {
 	return nil
 }
 
-// has reports whether the witnesses in signed satisfy the named witness or group.
+// has reports whether the witnesses that have signed satisfy the named witness or group.
 func (t *Trust) has(name string, signed map[string]bool) bool {
 	g, ok := t.groups[name]
 	if !ok {

@@ -52,7 +52,7 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 	return VerifyAt(nil, b, trust, known, now)
 }
 
-// VerifyAt is like Verify, for a client that has already verified which country a passport moved to. The parameter home reports
+// VerifyAt is like Verify, for a client that has already verified which country a passport moved to. The "home" function returns
 // that country.
 //
 // VerifyAt accepts two more proofs from that country: that the passport was erased, and that it moved again and was purged.
@@ -74,7 +74,7 @@ func NewVerifier(seal Sealed, trust *Trust) *Verifier {
 	return &Verifier{sealed: seal, trust: trust, open: sync.OnceValues(func() (*opened, error) { return seal.open(trust) })}
 }
 
-// Remembering returns a copy of the Verifier that uses memory to avoid rechecking operations and acceptances.
+// Remembering returns a copy of the Verifier that uses the given registry.Memory to avoid rechecking operations and acceptances.
 func (vr Verifier) Remembering(memory registry.Memory) *Verifier {
 	vr.memory = memory
 	return &vr

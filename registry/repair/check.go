@@ -28,8 +28,8 @@ func LacksHistory(record *proof.Subject) bool {
 	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
 }
 
-// Check compares m with the same record in a later timeline of the same country, and returns what must still be signed again.
-// LacksHistory(record) must be false.
+// Check compares the mark with its record, as proved in a later timeline of the same country. It returns what must still be
+// signed again. LacksHistory(record) must be false.
 func (m Mark) Check(record *proof.Subject) NeededRepairs {
 	was := m.Status.Record()
 	switch {
@@ -128,8 +128,9 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 		"If only a key that it removed can do that, the owner then signs once more, with the new key", after)
 }
 
-// byOwner reports whether the record's owner signed op. That is true if the signer is the mark's strongest key. It is also true
-// if base or op.Record has the same keys as the mark, and lists the signer as a rotation key.
+// byOwner reports whether the record's owner signed op. The mark's strongest key always counts as the owner. Any other signer
+// counts if one of the records "base" and op.Record has the same keys as the mark, and lists the signer as a rotation key. If the
+// mark ends with a deactivation or a transfer, such a signer counts only if op repeats that act.
 func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	if digestOf(op.Signer) == m.operation.Strongest {
 		return true
@@ -146,7 +147,8 @@ func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	return false
 }
 
-// lostEnd returns the act of the mark's latest operation if that is a deactivation or a transfer, and otherwise "".
+// lostEnd returns the act of the mark's latest operation if the act is a deactivation or a transfer. It returns "" for any other
+// act.
 func (m Mark) lostEnd() registry.Act {
 	switch {
 	case m.Status.Record() == merkle.Deactivated:

@@ -112,7 +112,7 @@ var arrival = merkle.Opening{Count: 1}
 func (m Mark) IsForDestinationCountry() bool { return m.Opening == arrival }
 
 // IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. The argument "abroad" is the
-// mark from that country. For a true result, it must end with the same transfer or a later operation.
+// mark from that country. The result is true only if that mark ends with the same transfer or with a later operation.
 func (m Mark) IsMoveSupersededBy(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }

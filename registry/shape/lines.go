@@ -20,8 +20,8 @@ type Line struct {
 // invalid line is reported in Line.Bad, and iteration continues. A read error from r is yielded as an error, and ends the
 // sequence.
 //
-// If month is set, records from other months are invalid. The file of an undated shape holds one record, so further ones are
-// invalid.
+// If a month is given, records from other months are invalid. The file of an undated shape holds one record, so any further
+// record is invalid.
 func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		in := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n"))

@@ -35,7 +35,8 @@ type Signed struct {
 	Iat   int64           `json:"iat"`
 }
 
-// Sign returns lines followed by their signature line. It sets V, Iss and S256. lines must end in a line feed.
+// Sign returns the given lines, followed by their signature line. The last given line must end in a line feed. Sign sets V, Iss
+// and S256.
 func (s Signed) Sign(signer grant.Signer, lines []byte) ([]byte, error) {
 	if !bytes.HasSuffix(lines, []byte("\n")) {
 		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
@@ -65,9 +66,9 @@ type Signature struct {
 
 var signatureLine = regexp.MustCompile(`^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$`)
 
-// CutSignature splits a file into its record lines and its signature, which is nil if the file is unsigned. passport identifies
-// the holder whose vault stores the file. If the signature is malformed, or was made for other lines, another passport or another
-// shape, CutSignature returns the lines and an error with the reason FalseSignature.
+// CutSignature splits a file into its record lines and its signature, which is nil if the file is unsigned. The "passport"
+// argument identifies the holder whose vault stores the file. If the signature is malformed, or was made for other lines, another
+// passport or another shape, CutSignature returns the lines and an error with the reason FalseSignature.
 func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
 	trimmed := bytes.TrimRight(file, " \t\r\n")
 	start := bytes.LastIndexByte(trimmed, '\n') + 1
@@ -117,9 +118,9 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 	return s, nil
 }
 
-// Verify checks that the company Iss signed the records, and is still accredited in the same epoch. signer is the company's
-// verified record. The error is signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged. SignerInactive and
-// grant.EpochChanged are only returned for a genuine signature.
+// Verify checks that the company named in s.Iss signed the records, and is still accredited in the same epoch. The "signer"
+// argument is the company's verified record. The error is signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged.
+// SignerInactive and grant.EpochChanged are only returned for a genuine signature.
 func (s *Signature) Verify(signer grant.Party) error {
 	switch {
 	case signer.Unproved != nil:

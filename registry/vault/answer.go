@@ -21,8 +21,8 @@ import (
 // not protect against a hostile proxy.
 const HeaderGate = "Dcann-Gate"
 
-// ErrNoGate is wrapped by Discover's error, along with Unreachable, if a server other than a gate responds with 404. The provider
-// may run no gate, or its proxy may have lost the route.
+// ErrNoGate means that a server other than a gate responded to Discover with 404. Discover's error then wraps both ErrNoGate and
+// Unreachable. The provider may run no gate, or its proxy may have lost the route.
 var ErrNoGate = errors.New("the provider does not seem to run a gate (the server in front of its vault)")
 
 type noGateError struct{ error }
@@ -53,8 +53,8 @@ func Refused(err error) bool {
 	return reason != "" && reason != Unauthorised && !Temporary(err)
 }
 
-// unanswered sets err's cause to "outcome-unknown" if the gate may have carried out the write r. That is so if r was sent and the
-// gate did not respond, or if the gate returned a server error that names no cause.
+// unanswered sets err's cause to "outcome-unknown" if r is a write that the gate may have carried out. There are two such cases:
+// the request was sent and the gate did not respond, or the gate returned a server error that names no cause.
 func unanswered(r *http.Request, err error) error {
 	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
 	e, ok := errors.AsType[*grant.Error](err)

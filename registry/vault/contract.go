@@ -188,7 +188,8 @@ type Held struct {
 	Receipt   string      `json:"receipt,omitzero"`   // if revoked or replaced: the receipt for that event
 }
 
-// Holder lists the folders and grants that a gate stores for a passport. Next is the after= cursor for the next page of grants.
+// Holder lists the folders and grants that a gate stores for a passport. To get the next page of grants, send Next as the "after"
+// parameter.
 type Holder struct {
 	Places []Place `json:"places"`
 	Grants []Held  `json:"grants"`
@@ -208,7 +209,7 @@ type Receipted struct {
 	Receipt string `json:"receipt"`
 }
 
-// ReceiptLine is one line of the receipt list. Cursor is the after= value that fetches the following lines.
+// ReceiptLine is one line of the receipt list. To get the following lines, send Cursor as the "after" parameter.
 type ReceiptLine struct {
 	Cursor  string `json:"cursor"`
 	Receipt string `json:"receipt"`
@@ -224,7 +225,7 @@ type Item struct {
 	Stored   time.Time `json:"stored,omitzero"`  // when the gate received this version; clients cannot set it
 }
 
-// Listing is one page of a folder's contents, sorted by name. Next is the after= cursor for the next page.
+// Listing is one page of a folder's contents, sorted by name. To get the next page, send Next as the "after" parameter.
 type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
@@ -247,7 +248,7 @@ type Deleted struct {
 	Until   time.Time `json:"until"`
 }
 
-// DeletedList is one page of restorable items, oldest first. Next is the after= cursor for the next page.
+// DeletedList is one page of restorable items, oldest first. To get the next page, send Next as the "after" parameter.
 type DeletedList struct {
 	Items []Deleted `json:"items"`
 	Next  string    `json:"next,omitzero"`

@@ -63,8 +63,8 @@ func (u Upload) request() (http.Header, error) {
 	return header, nil
 }
 
-// route returns the route to a file in the strand folder at path. If the folder parameter is true, name is a subfolder instead,
-// and an empty name means the strand folder itself.
+// route returns the route to the named file in the strand folder at the given path. If the "folder" argument is true, the name
+// refers to a subfolder, and an empty name means the strand folder itself.
 func route(path, name string, folder bool) (string, error) {
 	if !registry.ValidPath(path) {
 		return "", grant.Errorf(Invalid, "path %.80q is invalid: expected the path of a strand, such as s/8f3c", path)
@@ -173,8 +173,8 @@ func (s *Session) Delete(ctx context.Context, strandPath, fileName string) error
 	})
 }
 
-// List returns the direct children of a subfolder of the strand folder at strandPath. subfolder is
-// "" for the strand folder itself. Every returned name passes CheckName.
+// List returns the direct children of a subfolder of the strand folder at strandPath. To list the strand folder itself, pass ""
+// as the subfolder. Every returned name passes CheckName.
 func (s *Session) List(ctx context.Context, strandPath, subfolder string) ([]Item, error) {
 	all, err := s.list(ctx, strandPath, subfolder, "")
 	return all.Items, err
@@ -216,7 +216,8 @@ func (s *Session) Files(ctx context.Context, strandPath string) ([]Item, error) 
 	return files, err
 }
 
-// Walk is like Files, but also counts the entries that the gate omitted. If omitted is not 0, a copy of the files is incomplete.
+// Walk is like Files, but also counts the entries that the gate omitted. If that count is not 0, a copy of the listed files is
+// incomplete.
 func (s *Session) Walk(ctx context.Context, strandPath string) (files []Item, omitted int, _ error) {
 	files, byFolder, err := s.WalkByFolder(ctx, strandPath)
 	for _, n := range byFolder {

@@ -17,7 +17,7 @@ func (s *Session) Move(ctx context.Context, strandID string, step PlaceRequest) 
 }
 
 // DeleteMoved is like DeletePlace, for the old folder at the end of a move. A gate with FeatureByName deletes only the named
-// files, and leaves any others in its storage. Other gates delete the whole folder. It is idempotent.
+// files, and leaves any others in its storage. Other gates delete the whole folder. DeleteMoved is idempotent.
 func (s *Session) DeleteMoved(ctx context.Context, strandID, strandPath string, copiedFiles []string, copied Copied) error {
 	if !s.Gate.Has(FeatureByName) {
 		copiedFiles = nil

@@ -28,8 +28,8 @@ type Session struct {
 	// read fails with Unavailable. Zero disables resuming. Set it before the first call.
 	ResumeFor time.Duration
 
-	// StoredGrant is an optional JWT: the grant that the scope names, or one of that grant's predecessors at this provider. With
-	// it, a gate can report that the grant has ended, even if a restore has lost the grant. Set it before the first call.
+	// StoredGrant is an optional JWT: the grant that the scope names, or one of that grant's predecessors at this provider. The
+	// JWT lets a gate report that the grant has ended, even if a restore has lost the grant. Set the field before the first call.
 	StoredGrant string
 
 	by    grant.Signer
@@ -136,7 +136,8 @@ func (s *Session) pages(get func(query string) (next string, err error)) error {
 	}
 }
 
-// Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. invitation may be empty.
+// Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. The invitation may be
+// empty.
 func (s *Session) Place(ctx context.Context, strandID, invitation string) (Place, error) {
 	return s.putPlace(ctx, strandID, PlaceRequest{Invitation: invitation})
 }

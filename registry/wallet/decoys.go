@@ -12,8 +12,8 @@ import (
 
 // decoyHalf is the length in bytes of each half of a decoy. A decoy is 16 random bytes followed by 16 bytes of their HMAC, under
 // a secret derived from the holder's key. Without that key, a decoy looks like any other digest, and so hides how many strands a
-// record has. With the key, the holder can distinguish decoys from private strands. If the holder could not, no decoy could ever
-// be replaced, and the list of digests could only grow.
+// record has. With the key, the holder can distinguish decoys from private strands, and can replace a decoy with a new strand. If
+// decoys could not be replaced, the list of digests could only grow.
 const decoyHalf = 16
 
 type decoys struct{ secret [32]byte }

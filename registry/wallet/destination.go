@@ -14,8 +14,8 @@ import (
 )
 
 // A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. A restore can cause such a
-// rejection. The passport's history must continue the entries that the destination's log already has for it, and after a restore
-// the two may differ.
+// rejection. The destination requires the passport's history to continue the entries that its log already has for the passport.
+// After a restore, the history may no longer match those entries.
 
 // CheckDestination checks that the destination registry can accept the passport from the source, and returns an error of kind
 // Conflict if not. Call it before signing a transfer, as Move does. It allows a move to be repeated if the source lost that move
@@ -131,8 +131,8 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 }
 
 // erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased. An erasure
-// leaves no history to compare. The result is false if the passport lived in that country before and that country's registry has
-// been restored since, because the erased record may then date from the earlier stay. The bundle "home" may be nil.
+// leaves no history to compare. The result is false if the passport had an earlier stay in that country, and the country's
+// registry has been restored since. In that case, the erased record may date from the earlier stay. The bundle "home" may be nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false

@@ -33,7 +33,7 @@ import (
 type Dir string
 
 // DefaultDir returns the user's wallet directory: dcann/wallet under XDG_DATA_HOME, or else under ~/.local/share (LOCALAPPDATA on
-// Windows). getenv looks up an environment variable. The result is empty if the user has no home directory.
+// Windows). It reads environment variables with the getenv function. The result is empty if the user has no home directory.
 func DefaultDir(getenv func(name string) string) Dir {
 	data := getenv("XDG_DATA_HOME")
 	if !filepath.IsAbs(data) && runtime.GOOS == "windows" {

@@ -40,7 +40,7 @@ func follow(history *registry.Replay, act registry.Act) *Draft {
 }
 
 // Sign signs the draft with a rotation key, and dates it with the given time. A registry compares that time with its own clock.
-// Errors from key are passed through; all others are of kind Invalid or TooLarge.
+// An error from the signer is returned unchanged. All other errors are of kind Invalid or TooLarge.
 func (d *Draft) Sign(key jws.Signer, now time.Time) (*registry.Operation, error) {
 	content := d.Content
 	content.Iat = now.Unix()
@@ -56,7 +56,8 @@ func (d *Draft) Letter(key jws.Signer, now time.Time) (Letter, error) {
 	return Letter{ID: op.ID, Op: op.Name, Strand: d.strand, Object: string(op.Bytes())}, nil
 }
 
-// Pad adds a new passport's initial strands, and hides their number among decoys that key can recognise.
+// Pad adds a new passport's initial strands, and hides their number among decoys. The decoys are made with the given key, which
+// can later recognise them.
 func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	own, err := decoysOf(key)
 	if err != nil {
@@ -70,9 +71,9 @@ func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	return nil
 }
 
-// AddStrand adds a strand to the record. If the record has a decoy that was made with key, the strand replaces it. Save a private
-// strand's disclosure with Dir.KeepStrand before submitting the operation, because a registry may withhold the disclosure. The
-// error's kind is Invalid if the passport is full.
+// AddStrand adds a strand to the record. If the record has a decoy that was made with the given key, the strand replaces that
+// decoy. Save a private strand's disclosure with Dir.KeepStrand before submitting the operation, because a registry may withhold
+// the disclosure. The error's kind is Invalid if the passport is full.
 func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error {
 	own, err := decoysOf(key)
 	if err != nil {
@@ -86,7 +87,7 @@ func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error 
 	return nil
 }
 
-// RemoveStrand replaces a strand with a decoy that key can recognise. The error's kind is Invalid if the record has no strand
+// RemoveStrand replaces a strand with a decoy made with the given key. The error's kind is Invalid if the record has no strand
 // with this digest.
 func (d *Draft) RemoveStrand(key jws.PrivateKey, strand registry.Digest) error {
 	own, err := decoysOf(key)

@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// AddKey adds key to r's listed keys for the given use. If keyID is empty, the key gets the next free <use>-<n>. If r already
-// lists the key, AddKey adds the use to it. The error's kind is Invalid if the key is listed under another id.
+// AddKey adds a key to r's listed keys for the given use. If keyID is empty, the key gets the next free id of the form
+// "<use>-<n>". If r already lists the key, AddKey adds the use to that key. The error's kind is Invalid if the key is listed
+// under another id.
 //
 // AddKey sees only r, so it may reuse the id of a removed key. For a record with a history, pass the id from [KeyID].
 func AddKey(r *registry.Record, use registry.Use, keyID string, key jws.Multikey) error {
@@ -29,9 +30,9 @@ func AddKey(r *registry.Record, use registry.Use, keyID string, key jws.Multikey
 	return nil
 }
 
-// KeyID returns the id to use for key in r. earlierOps lists the operations before r. If r already lists the key, the
-// result is its existing id. Otherwise it is the first free <use>-<n> that no other key has ever had. Ids must not be reused,
-// because JWT libraries cache keys by id, and would reject the new key and accept the old one.
+// KeyID returns the id to use for a key in the record r, given the operations that preceded r. If r already lists the key, the
+// result is the key's existing id. For a new key, the result is the first free "<use>-<n>" that no other key has ever had. Ids
+// must not be reused, because JWT libraries cache keys by id, and would reject the new key and accept the old one.
 func KeyID(earlierOps []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
 	taken := TakenKeyIDs(earlierOps, key)
 	for _, listed := range r.Keys {

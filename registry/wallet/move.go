@@ -45,8 +45,8 @@ func FetchClosing(privateStrands []registry.Disclosure,
 	return c, err
 }
 
-// LeaveBehind removes the providers' statements about these strands from c.Pages. Otherwise the destination would log each
-// statement as a leaf right after the arrival, and anybody who knows the identifier could see that the passport has one more
+// LeaveBehind removes the providers' statements about these strands from c.Pages. The destination logs each remaining statement
+// as a leaf right after the arrival. From such a leaf, anybody who knows the identifier can see that the passport has one more
 // strand.
 func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	at := bytes.LastIndexByte(bytes.TrimSpace(c.Pages), '\n') + 1
@@ -65,7 +65,7 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	return nil
 }
 
-// Arrival signs the arrival statement, which is submitted to the destination with c.Pages. key must be one of the transfer's
+// Arrival signs the arrival statement, which is submitted to the destination with c.Pages. The key must be one of the transfer's
 // rotation keys.
 func (c Closing) Arrival(key jws.Signer, source registry.Country, now time.Time) (string, error) {
 	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: source, Seal: registry.DigestOf(c.Bundle.Seal.Root),

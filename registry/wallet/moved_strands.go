@@ -71,7 +71,7 @@ func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Repl
 	return m.choose(accepted)
 }
 
-// acceptedIn returns the IDs of the private strands for which closing includes a provider's statement.
+// acceptedIn returns the IDs of the private strands for which the closing includes a provider's statement.
 func (m *mover) acceptedIn(closing Closing) (ids []string) {
 	for _, d := range m.privateStrands {
 		if slices.ContainsFunc(closing.Bundle.Strands, func(p proof.Placement) bool { return p.Disclosure == d.Text && p.Last != nil }) {

@@ -44,9 +44,9 @@ func (d Dir) signed(id registry.ID) string {
 	return filepath.Join(string(d), "proofs", string(id.Create())+".signed")
 }
 
-// NoteSigned records an operation that this wallet has signed for somebody else to send. The wallet then does not report it as
-// News if it is logged, or as a Loss if it is never logged. NoteSigned does nothing if the wallet has no saved proof of the
-// record.
+// NoteSigned records an operation that this wallet has signed for somebody else to send. If the registry logs the operation, the
+// wallet does not report it as News. If the registry never logs it, the wallet does not report a Loss. NoteSigned does nothing if
+// the wallet has no saved proof of the record.
 func (d Dir) NoteSigned(op *registry.Operation) error {
 	path, _ := d.ProofFiles(op.ID)
 	if _, err := os.Stat(path); d == "" || err != nil {
@@ -86,8 +86,8 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	return nil
 }
 
-// Kept loads the wallet's saved state for a record. Call it before fetching the bundle for Compare. In the other order, another
-// process could save a proof that is newer than the bundle. The error's kind is Invalid for a damaged proof.
+// Kept loads the wallet's saved state for a record. Call Kept before fetching the bundle for Compare. If the bundle were fetched
+// first, another process could meanwhile save a newer proof. The error's kind is Invalid for a damaged proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
 	k := Kept{Since: make(map[registry.OpID]registry.Act), signed: make(map[registry.OpID]bool)}
 	signed, _ := hostfs.ReadDir(d.signed(id)) // the directory usually does not exist
@@ -123,9 +123,9 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	return k, nil
 }
 
-// KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the previously saved state,
-// which the caller passes as previous. Call Kept.Review first: if the new proof contradicts the old proof, the old
-// proof must be kept as evidence.
+// KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the old saved state, which
+// the caller passes in the "previous" argument. Call Kept.Review first: if the new proof contradicts the old proof, the old proof
+// must be kept as evidence.
 func (d Dir) KeepProof(id registry.ID, previous Kept, bundlePages, trustText []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {
@@ -224,8 +224,8 @@ func (k Kept) Review(newProof *proof.Bundle, record *proof.Subject) (news News, 
 	return news, nil
 }
 
-// unknownIn returns the operations in history that are not undone, and that the wallet has not signed, sent or saved. history may
-// be nil.
+// unknownIn returns the history's operations that are not undone, and that the wallet has not signed, sent or saved. The history
+// may be nil.
 func (k Kept) unknownIn(history *registry.Replay) (unknown []registry.Accepted) {
 	known := make(map[string]bool)
 	for _, e := range k.Proof.Record.Entries {

@@ -35,7 +35,7 @@ type Proved struct {
 	trust Trusted
 }
 
-// Accept saves proved in place of the previous proof, and so acknowledges proved.News. After a Loss, the previous proof is
+// Accept saves the given proof in place of the previous one, and so acknowledges its News. After a Loss, the previous proof is
 // preserved in the directory proofs/lost.
 func (w *Wallet) Accept(proved Proved) error {
 	w.sayNews(proved)
@@ -214,8 +214,8 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 }
 
 // History fetches and verifies a record's history, in preparation for signing an operation. It fails with kind Unverifiable if
-// the history lacks an operation from an earlier proof. There is one exception: a restore lost the operation, and the owner has
-// signed a new one since.
+// the history lacks an operation from an earlier proof. However, it accepts the history if a restore lost that operation and the
+// owner has signed a new one since.
 func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept Kept
 	if w.Dir != "" {

@@ -43,7 +43,8 @@ func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey
 	return signers
 }
 
-// Undoable returns the operations that key can still undo, oldest first. Undoing an operation also undoes all later ones.
+// Undoable returns the operations that the given key can still undo, oldest first. Undoing an operation also undoes all later
+// ones.
 func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (operations []registry.EffectiveOperation, err error) {
 	for _, s := range history.Lineage().Stack {
 		d, err := Recover(history, s.Op)

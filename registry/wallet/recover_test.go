@@ -20,7 +20,7 @@ func TestStrongerKeyCanUndoRecentOperations(t *testing.T) {
 	thief := testkit.Key()
 	const historyStart = registry.Millis(1_795_000_000_000)
 
-	// The build helper returns the history of a passport with one update by each signer, and the names of those updates.
+	// build returns the history of a passport with one update by each signer, and the names of those updates.
 	build := func(signers ...jws.PrivateKey) (*registry.Replay, []registry.OpID) {
 		history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
 		now := historyStart

@@ -19,15 +19,14 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if clients that saw
-// the lost changes reject it. That is because the lost changes may be a thief's, and a repair must not bring back the thief's
-// keys.
+// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if the clients that
+// saw the lost changes reject the recovery. The lost changes may be a thief's, and a repair must not bring back the thief's keys.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an
-// operation that lists a new device's key. An operation that this wallet did not make counts only if the backup's strongest key
-// signed it, and clients accept it. A key's rank in a record after the backup proves nothing, because a thief can rank a stolen
-// key first.
+// operation that lists a new device's key. If this wallet did not make the operation, two more conditions apply: the signer must
+// be the strongest key in the backup's record, and clients must accept the operation. A key's rank in any later record proves
+// nothing, because a thief can rank a stolen key first.
 func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
@@ -69,8 +68,9 @@ func (l *Loss) backup() (last *registry.Record) {
 	return last
 }
 
-// Repair returns the next operation needed to restore the lost changes, and the issuedAt to sign it with. Send it, prove the
-// record again, and repeat while the new Loss is Repairable: a lost deactivation or move may take two operations.
+// Repair returns the next operation needed to restore the lost changes, and the time with which to date its signature. Send the
+// operation, prove the record again, and repeat while the new Loss is Repairable. A lost deactivation or move may take two
+// operations.
 //
 // If possible, the operation also undoes changes that others have signed since the restore. The error's kind is Forbidden if
 // another key must sign.
@@ -120,8 +120,8 @@ func (l *Loss) wrongKey(wanted *registry.Record) error {
 		"or a key that can undo its last changes", l.Now.InForce().Rotation))
 }
 
-// firstUnwanted returns the oldest unwanted operation that key can undo, or "". An operation is unwanted if the owner had undone
-// it or has never seen it.
+// firstUnwanted returns the oldest unwanted operation that the given key can undo, or "". An operation is unwanted if the owner
+// had undone it or has never seen it.
 func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
 	if l.ownerHasSigned() { // the owner has already decided about those operations
 		return "", nil
@@ -199,7 +199,7 @@ func listsKey(r *registry.Record, key jws.Multikey) bool {
 	return slices.ContainsFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 }
 
-// without returns the elements of a that b lacks.
+// without returns the elements of the first slice that the second slice lacks.
 func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }

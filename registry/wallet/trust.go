@@ -48,7 +48,8 @@ func ReadTrust(path string) (Trusted, error) {
 }
 
 // trustFor returns the trust file for verifying a bundle from c, as Wallet.Trust describes. If the file was pinned on first use,
-// trustFor adds the key of each registry in the "believed" list whose country has no log in the file yet.
+// trustFor extends it with the keys of the registries in the "believed" list. It skips a registry whose country already has a log
+// in the file.
 func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (Trusted, error) {
 	if t, err := w.demanded(ctx, b); !errors.Is(err, ErrNoTrust) {
 		return t, err

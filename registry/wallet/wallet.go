@@ -24,8 +24,8 @@ type Wallet struct {
 	// then on.
 	Trust func(context.Context, *proof.Bundle) (Trusted, error)
 
-	// Unkept is called if Dir cannot save a private strand that is about to be sent. The strand is still sent if Unkept returns
-	// nil. Without Unkept, Send fails.
+	// Unkept is called if Dir cannot save a private strand that is about to be sent. If the call returns nil, the strand is still
+	// sent. If the Unkept field is not set, Send fails instead.
 	Unkept func(strand registry.Disclosure, cause error) error
 
 	// Say reports progress and warnings to the user. It may be nil.

@@ -137,7 +137,7 @@ func (inv *StrandInventory) country(c registry.Country) string {
 	return string(c)
 }
 
-// without returns the elements of a that b lacks.
+// without returns the elements of the first slice that the second slice lacks.
 func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }

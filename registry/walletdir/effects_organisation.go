@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// thefts returns the keys that op lists as stolen. An organisation declares a theft by backdating a key's retirement to before
-// the operation. Later operations repeat the retirement time, so that time is compared only with the date of the first operation
-// that listed it.
+// thefts returns the keys that op lists as stolen. An organisation declares a theft by dating a key's retirement earlier than the
+// operation that retires the key. Later operations repeat that retirement time, so thefts compares it only with the date of the
+// first operation that listed the retirement.
 func (inv *StrandInventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil

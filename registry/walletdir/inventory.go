@@ -32,7 +32,7 @@ type StrandInventory struct {
 }
 
 // NewStrandInventory collects the strands from a verified history and from the wallet directory, plus any that are passed as
-// arguments. dir may be empty. On error, the result is still usable, but lacks the strands from dir.
+// arguments. The directory's path may be empty. On error, the result is still usable, but lacks the directory's strands.
 func NewStrandInventory(history *registry.Replay, dir wallet.Dir, extraStrands ...registry.Disclosure) (*StrandInventory, error) {
 	inv := &StrandInventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {

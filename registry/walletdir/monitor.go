@@ -147,8 +147,9 @@ func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 	return nil
 }
 
-// update loads the state, passes it to the change function, and saves it. A file error must not suppress notices. After such an
-// error, the function is therefore still called, with an empty state and with "remembers" set to false.
+// update loads the state, passes it to the "change" function, and saves the result. A file error must not suppress notices, so
+// update calls the function even after such an error. The function then gets an empty state, and its "remembers" argument is
+// false.
 func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: FileFormatVersion}

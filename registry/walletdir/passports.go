@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file lists the passports that a wallet directory has changed or checked. It queries no registry.
+// This file lists the passports that were updated or checked using a wallet directory. It queries no registry.
 
 // PassportSummary is the locally stored information about a passport.
 type PassportSummary struct {
@@ -75,7 +75,8 @@ func (all byID) saw(op *registry.Operation) {
 	}
 }
 
-// ListPassports returns the passports that were updated or checked using this wallet directory. The error lists the skipped files.
+// ListPassports returns the passports that were updated or checked using this wallet directory. The error lists the skipped
+// files.
 func ListPassports(dir wallet.Dir) (list []*PassportSummary, skippedFiles error) {
 	all := byID{}
 	for _, path := range jsonFiles(dir, "proofs") {

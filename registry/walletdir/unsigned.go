@@ -125,8 +125,8 @@ func (u UnsignedChange) Sign(key jws.Signer, sendTime time.Time) (*registry.Oper
 	return op, history.Check(op, max(registry.MillisOf(sendTime), history.Lineage().Updated))
 }
 
-// draftAt returns the draft with its key retirement times moved to the signing time. If they stayed at the time of preparation,
-// the retirements would be backdated, which declares the keys stolen.
+// draftAt returns the draft with its key retirement times moved to the signing time. A retirement that kept the time of
+// preparation would be backdated, and a backdated retirement declares the key stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	if !OperationRetiresKey(u.Draft.Content) {
 		return u.Draft

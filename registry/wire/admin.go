@@ -66,7 +66,7 @@ type Overview struct {
 	Commit         uint64 `json:"commit"` // commit index as known to Node
 	ClusterVersion uint32 `json:"level"`
 
-	// Removed says that Node is no longer a cluster member. The overview then has only Node's local view.
+	// Removed says that the queried node is no longer a cluster member. The overview then has only that node's local view.
 	Removed bool `json:"removed,omitempty"`
 
 	Nodes []NodeStatus `json:"nodes"` // sorted by name
@@ -119,9 +119,9 @@ type RecordedBackup struct {
 type RestoreLoss struct {
 	Log string `json:"log"` // origin of the previous log
 
-	// Witness names the witness that saw the most entries of the previous log. Lost is the number of entries, including seals,
-	// that this witness cosigned beyond the last entry known to have survived. Both are absent if no witness knows where the
-	// previous log ended.
+	// Witness names the witness that saw the most entries of the previous log. Lost counts the entries, including seals, that
+	// this witness cosigned and that come after the last entry known to have survived. Both fields are absent if no witness knows
+	// where the previous log ended.
 	Lost    *int64 `json:"lost,omitempty"`
 	Witness string `json:"witness,omitempty"`
 }
@@ -173,8 +173,8 @@ type NodeStatus struct {
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // it is caught up, has no faults, and recently contacted a leader
 
-	// Release is the member's release number, such as 0.22.0. It is separate from Version, which lacks the number in a build from
-	// source. Earlier releases omit the field.
+	// Release is the member's release number, such as 0.22.0. In a build from source, the Version field does not include that
+	// number. Earlier releases omit the Release field.
 	Release string `json:"release,omitempty"`
 
 	Stale bool `json:"stale,omitzero"` // it refuses lookups, because its data may be too old
@@ -207,7 +207,7 @@ type HistoryCheck struct {
 	Next          string `json:"next,omitzero"`          // the next call's "after" parameter; empty on the last page
 }
 
-// Add adds the counts of part to c, and keeps the earlier FirstBadEntry.
+// Add adds the counts of another HistoryCheck to c, and keeps the earlier FirstBadEntry.
 func (c *HistoryCheck) Add(part HistoryCheck) {
 	c.Verified += part.Verified
 	c.Unverifiable += part.Unverifiable

@@ -60,8 +60,8 @@ const (
 	RetryBusy             = 2 * time.Second
 )
 
-// SiteShares is the limit for a whole IPv6 /48, as a multiple of the per-address limit. It is needed because each /64 counts as
-// one address, and one customer may have a /48, which counts as 65,536 addresses.
+// SiteShares is the limit for a whole IPv6 /48, as a multiple of the per-address limit. Each /64 counts as one address, and one
+// customer may have a /48. Without this limit, that customer would count as 65,536 addresses.
 const SiteShares = 8
 
 // The extra cost of expensive requests, charged against the limit on requests per second.

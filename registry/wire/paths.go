@@ -129,8 +129,8 @@ const (
 // RecordPath returns the path of the record of id.
 func RecordPath(id registry.ID) string { return PathRecords + string(id) }
 
-// HistoryPath returns the path that lists the operations of the record id. The list begins after the operation whose seq is
-// *afterSeq, or with the first operation if that pointer is nil. If limit is 0, the registry uses DefaultPage.
+// HistoryPath returns the path that lists a record's operations. The list begins after the operation whose seq is *afterSeq, or
+// with the first operation if that pointer is nil. If limit is 0, the registry uses DefaultPage.
 func HistoryPath(id registry.ID, afterSeq *uint64, limit int) string {
 	q := url.Values{}
 	if afterSeq != nil {

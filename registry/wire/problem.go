@@ -89,11 +89,11 @@ func kindOfRefusal(status int) registry.Kind {
 
 // Problem is a problem document (RFC 9457). Its extension fields depend on the error kind.
 //
-// A conflict has Head. If the registry's history lacks the request's cursor, as after a restore, a conflict has After or
-// MinIndex. That is the value to send instead, as ParamAfter or ParamMinIndex.
+// A conflict has the field Head. If the registry's history lacks the request's cursor, as after a restore, a conflict has After
+// or MinIndex. The client should send that field's value as ParamAfter or ParamMinIndex, in place of its own cursor.
 //
-// Problems of kind "quota" or "unavailable" have RetryAfter, in whole seconds, rounded up. It is also sent as the Retry-After
-// header.
+// Problems of kind "quota" or "unavailable" have RetryAfter, in whole seconds, rounded up. The same value is sent in the
+// Retry-After header.
 //
 // A problem of kind "misdirected" has Country. With status 503, a resolver sets Country to the country that failed. A problem of
 // kind "unverifiable" can have Lost: see registry.Error.

@@ -29,8 +29,8 @@ type Record struct {
 	// AccreditedUses are the uses in Record that the accreditation covers. It is empty unless the organisation is active.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
-	// LastEndpoints are a deactivated organisation's last endpoints. A company that had a grant there can still query them to
-	// find the grant's successor. Only a resolver sends this field.
+	// LastEndpoints are a deactivated organisation's last endpoints. A company that had a grant at that organisation's vault can
+	// still query these endpoints for the grant's successor. Only a resolver sends this field.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 }
 
@@ -162,8 +162,8 @@ type Submitted struct {
 }
 
 // BatchLine is one line of the response to POST /v1/operations/batch. The lines are in request order. ID and Op are absent if the
-// line could not be parsed as an operation. The operation is visible on every node from Index onwards. Index belongs to the
-// timeline in the response's Dcann-Index header.
+// line could not be parsed as an operation. Every node that has reached the Raft index in the Index field shows the operation.
+// That index belongs to the timeline in the response's Dcann-Index header.
 type BatchLine struct {
 	Status   int           `json:"status"` // 201, 200, or the status of Problem
 	ID       registry.ID   `json:"id,omitzero"`
