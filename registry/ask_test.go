@@ -20,7 +20,7 @@ func TestSignedReadRequestToleratesClockSkew(t *testing.T) {
 	}
 
 	for iat, good := range cases {
-		// Any well-formed identifier will do as the issuer. The signer, key b, is one of the record's rotation keys.
+		// Any well-formed identifier will do as the issuer. The signer, key "b", is one of the record's rotation keys.
 		content := AskContent{Iss: unknownProvider(), Aud: "de", Iat: iat}
 		text := must(content.Sign(key(t, "b")))(t).Compact()
 		ask := must(ParseAsk([]byte(text)))(t)

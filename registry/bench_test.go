@@ -52,8 +52,8 @@ func BenchmarkParseStored(b *testing.B) {
 	}
 }
 
-// BenchmarkCheck measures Lineage.Check for a create, an update by the weaker key b, and a recover by key a. A nil Lineage means
-// that the record does not exist yet.
+// BenchmarkCheck measures Lineage.Check for a create operation, an update by the weaker key "b", and a recovery by key "a". A nil
+// Lineage means that the record does not exist yet.
 func BenchmarkCheck(b *testing.B) {
 	p := policy(b, "fr")
 	create := must(ParseOperation(typicalCreate(b, "a b")))(b)

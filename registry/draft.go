@@ -8,10 +8,11 @@ import (
 )
 
 // Sign makes a signed operation from c, as a wallet does. c.Act decides which JSON members are written. c.Prev must be the
-// record's head, and c.Seq the head's Seq plus one. In a create, both are zero and ID is ignored. Sign checks the operation's
-// form, so that the registry can parse it. For a new organisation, Sign also checks the name against the rules in registry/names,
-// as the registry does. It does not check whether signer is authorised to sign the operation. An error either comes from signer,
-// or has the kind Invalid or TooLarge.
+// record's head, and c.Seq must be the head's Seq plus one. In a create operation, both are zero and ID is ignored.
+//
+// Sign checks the operation's form, so that the registry can parse it. For a new organisation, Sign also checks the name against
+// the rules in registry/names, as the registry does. It does not check whether signer is authorised to sign the operation. An
+// error either comes from signer, or has the kind Invalid or TooLarge.
 func (c Content) Sign(signer jws.Signer, disclosures ...Disclosure) (*Operation, error) {
 	if c.Act == Create && c.Record != nil && c.Record.Kind == Organisation {
 		if err := names.Check(c.Record.Name); err != nil {

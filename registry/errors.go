@@ -38,7 +38,7 @@ type Error struct {
 	Kind       Kind
 	Detail     string
 	Head       OpID          // Conflict: the head of the record; may be empty
-	Country    Country       // Misdirected: the responsible country. Unavailable or Stale, from a resolver: the country that failed
+	Country    Country       // Misdirected: the responsible country. Unavailable or Stale, from a resolver: the failed country
 	Endpoints  []string      // Misdirected: base URLs of the responsible country's nodes, if known
 	RetryAfter time.Duration // Quota, Unavailable: when to try again; 0 if unknown
 
@@ -47,8 +47,8 @@ type Error struct {
 	After    string // event stream: discard all events after this cursor, and resume from it
 	MinIndex string // for min_index: writes after this index are lost
 
-	// Lost marks an Unverifiable error from a resolver that has detected a lost write: a restored registry sent a valid proof
-	// that lacks a change that the resolver had verified earlier.
+	// Lost marks an Unverifiable error from a resolver that has detected a lost write. The resolver had verified a change, but a
+	// restored registry has since sent a valid proof without that change.
 	Lost bool
 
 	// Cause optionally identifies the failure more precisely than Kind. Only its code crosses the network: see CauseCode.
@@ -68,7 +68,7 @@ func (e *Error) Unwrap() error { return e.Kind }
 func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
 // CauseCode returns a stable code for why the request failed, such as "outcome-unknown" or "no-leader". New codes may be added.
-// An empty result means that the cause is unknown, so it does not rule out any of the causes that have codes.
+// An empty result means only that the cause is unknown. The real cause may still be one that has a code.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As supports errors.As for this module's internal cause codes in e.Cause. It matches no other target type.

@@ -54,14 +54,14 @@ func formatKeys(t *testing.T, text string) map[string]testKey {
 	return keys
 }
 
-// This test rebuilds every example in FORMAT.md by following the document's instructions, and submits the results to a registry.
+// Every example in FORMAT.md can be rebuilt by following the document's instructions. The test submits the results to a registry.
 func TestFormatDocExamplesAreReproducible(t *testing.T) {
 	t.Parallel()
 	text, examples := formatFile(t)
 	keys := formatKeys(t, text)
 	seen := map[string]bool{}
 
-	// The example helper returns the example with this label, and notes that it was checked.
+	// The helper "example" returns the example with this label, and notes that it was checked.
 	example := func(label string) string {
 		seen[label] = true
 		return examples[label]
@@ -74,8 +74,8 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 		}
 	}
 
-	// The signed helper signs an example with the named key. The argument payload is the example's label. An empty kid defaults
-	// to the key's Multikey.
+	// The helper "signed" signs an example with the named key. The argument "payload" is the example's label. An empty kid
+	// defaults to the key's Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {

@@ -127,8 +127,8 @@ func FuzzParseDisclosure(f *testing.F) {
 	})
 }
 
-// An identifier has only one valid spelling, which is in lower case and has 69 characters. The first 13 are "did:dcann:", the
-// country and a colon.
+// An identifier has only one valid spelling, which is in lower case and has 69 characters. The first 13 characters are
+// "did:dcann:", the country and a colon.
 func FuzzParseID(f *testing.F) {
 	id := string(unknownProvider())
 	for _, s := range []string{id, strings.ToUpper(id), id[:68], id + "a", "did:dcann:xk:" + id[13:], "did:web:example.org", ""} {

@@ -151,8 +151,8 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 			e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
 	}
 
-	// A Conflict step must give a head, a Misdirected step a country, and a Quota step a wait. Other steps must give none of
-	// these.
+	// A Conflict step must set Head, a Misdirected step must set Country, and a Quota step must set RetryAfter. Other steps must
+	// set none of these.
 	if (st.Error == Conflict) != (st.Head != "") || (st.Error == Misdirected) != (st.Country != "") ||
 		(st.Error == Quota) != (st.RetryAfter > 0) {
 		t.Errorf("details do not fit the kind %s: head %q, country %q, retry after %d ms",
@@ -160,7 +160,8 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 	}
 }
 
-// TestSampleHistoriesMatchTheirScenarios regenerates every history from its scenario, compares it with its file, and then replays the file.
+// TestSampleHistoriesMatchTheirScenarios regenerates every history from its scenario, compares it with its file, and then replays
+// the file.
 func TestSampleHistoriesMatchTheirScenarios(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join("testdata", "histories")

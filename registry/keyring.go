@@ -64,7 +64,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		}
 
 		for _, k := range listed {
-			if k.Retired == nil { // assume that o removes the key; the next loop corrects this if o lists it
+			if k.Retired == nil { // assume that o removes the key; the next loop corrects this if o lists the key
 				ends[k.Key] = keyEnd{stolen: true}
 				removed[name{k.ID, k.Key}] = true
 			}

@@ -35,8 +35,8 @@ type Lineage struct {
 	// the operation before the head. An erased record has no current record.
 	RecordSeq uint64
 
-	// Stack holds the operations that have not been undone, oldest first, without the create. Applying an operation drops the
-	// elements that are older than the recovery window.
+	// Stack holds the operations that have not been undone, oldest first, without the create operation. Applying an operation
+	// drops the elements that are older than the recovery window.
 	Stack []EffectiveOperation
 
 	// Recent holds the operations that count towards quotas, oldest first. Applying an operation drops the elements that are at
@@ -66,13 +66,13 @@ type EffectiveOperation struct {
 type Env struct {
 	Home   Home
 	Now    Millis // the registry time of the operation's log entry
-	Clock  Millis // the leader's clock, which iat is compared with; 0 means Now
+	Clock  Millis // the leader's clock, which iat is compared with; 0 means Env.Now
 	Policy *Policy
 
 	// CountUndone makes undone operations count towards quotas, as they do below cluster version 7.
 	CountUndone bool
 
-	// InForce is the current record. It is nil for a create and for an erased record.
+	// InForce is the current record. It is nil for a create operation and for an erased record.
 	InForce *Record
 	// RecordAt returns the record contained in the operation with this seq. Check calls it only for a recover operation, with the
 	// Base of an EffectiveOperation.
@@ -95,7 +95,7 @@ func (v Verified) Operation() *Operation { return v.op }
 // Next returns the lineage after the operation.
 func (v Verified) Next() Lineage { return v.next }
 
-// Undone returns the operations that this operation undoes, oldest first. It is empty unless the operation is a recover.
+// Undone returns the operations that this operation undoes, oldest first. It is empty unless the operation is a recovery.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
 // Check validates op, which must come from ParseOperation, against the lineage of its record. l is nil if there is no such
@@ -136,9 +136,9 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	return v, nil
 }
 
-// Hopeless returns an error if op is a create that no registry can ever accept, because its signer is not one of the new record's
-// rotation keys or its signature is bad. It returns nil for other operations, whose signers can only be checked against the
-// state. The error's kind is Forbidden or BadSignature.
+// Hopeless returns an error if op is a create operation that no registry can ever accept. That is the case if its signature is
+// bad, or its signer is not one of the new record's rotation keys. Hopeless returns nil for other operations, whose signers can
+// only be checked against the state. The error's kind is Forbidden or BadSignature.
 func (op *Operation) Hopeless() error {
 	switch {
 	case op.Act != Create:
@@ -198,7 +198,7 @@ func (l *Lineage) checkContinuation(op *Operation) error {
 }
 
 // extend checks that op's signer is authorised, and returns the lineage after op. It also returns the record that op is based on.
-// This is normally the current record. For a recover, it is the record before the undone operations.
+// This is normally the current record. For a recovery, it is the record before the undone operations.
 func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err error) {
 	if op.Act == Erase {
 		v.op = op
@@ -397,8 +397,8 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 }
 
 // checkRetired checks that no key's retirement time is in the future or differs from its retirement time in the base record. The
-// argument "before" is the base record, and is nil for a create. For a recover, the base is the record that preceded the undone
-// operations, so that a thief cannot retire the holder's keys permanently.
+// argument "before" is the base record, and is nil for a create operation. For a recovery, the base is the record that preceded
+// the undone operations, so that a thief cannot retire the holder's keys permanently.
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {

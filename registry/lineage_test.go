@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// In these tests, "a b" lists the rotation keys of a passport, strongest first. A stronger key can undo the operations
-// of a weaker one for 72 hours, with an operation called recover. The single letter passed to mustApply and wantRefused
-// is the key that signs. The "" passed to wantRefused accepts any error text.
+// In these tests, "a b" lists the rotation keys of a passport, strongest first. For 72 hours, a stronger key can undo the
+// operations of a weaker one with a recovery (the act Recover). The single letter passed to mustApply and wantRefused is the key
+// that signs. The "" passed to wantRefused accepts any error text.
 
-// A recover can restore keys that a thief has retired, because its record is checked against the record before the theft. If it
-// were checked against the thief's record, the keys would have to stay retired.
+// A recovery can restore keys that a thief has retired, because the recovery's record is checked against the record before the
+// theft. If it were checked against the thief's record, the keys would have to stay retired.
 func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	original := passport(t, "a b")
 	s.mustApply("a", s.draft(Create, original))
 
-	// The thief uses rotation key b to retire a key. An ordinary update cannot reverse that, but a recover can.
+	// The thief uses rotation key "b" to retire a key. An ordinary update cannot reverse that, but a recovery can.
 	stolen := passport(t, "a b")
 	retired := s.now.Unix()
 	stolen.Keys[0].Retired = &retired
@@ -26,7 +26,7 @@ func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 
 	s.mustApply("a", s.draftRecover(theft, original))
 
-	// Conversely, if the thief removed a key that was already retired, the recover must still list that key as retired.
+	// Conversely, if the thief removed a key that was already retired, the recovery must still list that key as retired.
 	s.mustApply("a", s.draft(Update, stolen))
 	unlisted := passport(t, "a b")
 	unlisted.Keys = nil
@@ -35,8 +35,8 @@ func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 	s.mustApply("a", s.draftRecover(theft, stolen))
 }
 
-// An operation by a weak key is final as soon as the strongest key has signed a later operation, which nobody can undo. FinalAt
-// must then report no deadline, or clients would wait 72 hours for nothing.
+// An operation by a weak key is final as soon as the strongest key has signed a later operation, because nobody can undo the
+// later one. FinalAt must then report no deadline, or clients would wait 72 hours for nothing.
 func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -60,19 +60,19 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	wantFinalAt(0)
 	s.wantRefused(Forbidden, "", "a", s.draftRecover(firstByB, passport(t, "a b")))
 
-	// Key b adds a new strongest key, c. Now an update by key a can be undone too.
+	// Key "b" adds a new strongest key, "c". Now an update by key "a" can be undone too.
 	weakTime = s.now
 	secondByB := s.mustApply("b", s.draft(Update, passport(t, "c a b")))
 	wantFinalAt(weakTime.Add(72 * time.Hour))
 
 	strongTime := s.now
-	op := s.mustApply("a", s.draft(Update, passport(t, "a b"))) // c outranks a, so c can undo this
+	op := s.mustApply("a", s.draft(Update, passport(t, "a b"))) // key "c" outranks key "a", and so can undo this update
 	wantFinalAt(strongTime.Add(72 * time.Hour))
 	s.wantRefused(Forbidden, "", "a", s.draftRecover(secondByB, passport(t, "a b")))
 
-	// Each recover restores the deadline that applied before the undone operation.
+	// Each recovery restores the deadline that applied before the undone operation.
 	s.mustApply("c", s.draftRecover(op, passport(t, "c a b")))
-	wantFinalAt(weakTime.Add(72 * time.Hour)) // key a can undo b's update again
+	wantFinalAt(weakTime.Add(72 * time.Hour)) // key "a" can again undo the update by key "b"
 
 	s.mustApply("a", s.draftRecover(secondByB, passport(t, "a b")))
 	wantFinalAt(0)

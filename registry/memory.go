@@ -6,11 +6,12 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Memory is a cache of signed objects that have passed verification, for a client that verifies the same histories repeatedly.
-// Each key is a hash of all the inputs of a check, so a Memory never changes a result. It may evict entries at any time, and must
-// be safe for concurrent use.
+// Memory is a cache of signed objects that have passed verification. It is meant for a client that verifies the same histories
+// repeatedly. Each key is a hash of all the inputs of a check, so a Memory never changes a result. It may evict entries at any
+// time, and must be safe for concurrent use.
 //
-// A registry must not use a Memory: the time that it takes to reject an acceptance must not depend on what it has seen before.
+// A registry must not use a Memory, because the time needed to reject an acceptance must not depend on what the registry has seen
+// before.
 type Memory interface {
 	Has(check [sha256.Size]byte) bool
 	Add(check [sha256.Size]byte)

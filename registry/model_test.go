@@ -14,7 +14,7 @@ type model struct {
 
 type modelRecord struct {
 	accepted []*modelOp
-	stack    []*modelOp // the operations that were not undone, starting with the create
+	stack    []*modelOp // the operations that were not undone, starting with the create operation
 	erased   bool
 	held     map[Digest]string // strand ID of each retained disclosure
 }
@@ -26,10 +26,10 @@ type modelOp struct {
 	forged bool
 	sent   map[Digest]string // strand ID of each disclosure sent with the operation
 	time   Millis
-	base   *modelOp // the operation that contains the previous record; nil for a create
+	base   *modelOp // the operation that contains the previous record; nil for a create operation
 
 	refunded   bool // it was undone, and no longer counts towards the quotas
-	gaveRefund bool // it is a recover that has refunded quota
+	gaveRefund bool // it is a recovery that has refunded quota
 }
 
 const (
@@ -131,8 +131,8 @@ func (r *modelRecord) inForce() *modelOp {
 	return r.top()
 }
 
-// stackIndex returns the stack index of the operation with the given ID. It returns 0 for the create, and for an operation that
-// is not on the stack.
+// stackIndex returns the stack index of the operation with the given ID. It returns 0 for the create operation, and for an
+// operation that is not on the stack.
 func (r *modelRecord) stackIndex(undo OpID) int {
 	return max(0, slices.IndexFunc(r.stack, func(o *modelOp) bool { return o.name == undo }))
 }
@@ -270,8 +270,8 @@ func (r *modelRecord) push(op *modelOp) {
 	r.dropUnreferenced(op.time)
 }
 
-// refundQuota stops counting the undone operation, and all later ones, towards the quotas. Only three recovers a day get such a
-// refund, or six if the recover leaves no operation undoable.
+// refundQuota stops counting the undone operation, and all later ones, towards the quotas. Only three recoveries a day get such a
+// refund, or six if the recovery leaves no operation undoable.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {
@@ -297,7 +297,7 @@ func (r *modelRecord) dropUnreferenced(now Millis) {
 	}
 }
 
-// refers reports whether d is in the current record, or in a record that a recover could restore.
+// refers reports whether d is in the current record, or in a record that a recovery could restore.
 func (r *modelRecord) refers(d Digest, now Millis) bool {
 	if slices.Contains(r.inForce().Record.Strands, d) {
 		return true

@@ -27,7 +27,7 @@ type Move struct {
 	Seq     uint64 // seq of the transfer operation
 	To      Country
 	Closed  Millis // when the source closed the passport, in its registry time; 0 until then
-	Arrived Millis // when it arrived, in the destination's registry time; 0 until then, and always 0 at the source
+	Arrived Millis // when the passport arrived, in the destination's registry time; 0 until then, and always 0 at the source
 }
 
 // LastMove returns the newest move, or the zero Move. l can be nil.
@@ -72,7 +72,7 @@ func (h Home) After(movedRecord *Lineage) Home {
 }
 
 // movesAfter returns the value of l.Moves after op. It drops a pending transfer, because the only operation that can follow a
-// transfer is a recover that undoes it.
+// transfer is a recovery that undoes it.
 func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	switch moves := l.closedMoves(); {
 	case op.Act != Transfer:

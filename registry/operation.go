@@ -26,12 +26,12 @@ const (
 // TypOperation is the JWS typ of an operation (FORMAT.md, "Signed text").
 const TypOperation = "dcann-op+sd-jwt"
 
-// Content is the payload of an operation. In a create, Prev and Seq are zero. Only a create has Country, only
-// a recover has Undo, and only a transfer has To. Record is nil in a deactivate and in an erase.
+// Content is the payload of an operation. If Act is Create, Prev and Seq are zero. Only Create uses Country, only Recover uses
+// Undo, and only Transfer uses To. Record is nil for Deactivate and Erase.
 type Content struct {
 	Act     Act
 	Country Country
-	ID      ID // in a create: the identifier of the new record
+	ID      ID // in a create operation: the identifier of the new record
 	Prev    OpID
 	Seq     uint64
 	Iat     int64 // unix seconds

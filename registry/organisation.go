@@ -47,7 +47,7 @@ type StatusEnv struct {
 	Now     Millis // the registry time of the statement's log entry
 	Clock   Millis // the leader's clock; 0 means Now
 	Policy  *Policy
-	Lineage *Lineage // of the statement's subject; nil if there is no such record
+	Lineage *Lineage // the lineage of the statement's subject; nil if there is no such record
 	InForce *Record
 	// Named looks up one of the subject's operations, and returns its seq and its record, which may be nil. The error's kind is
 	// NotFound if the subject has no such operation.

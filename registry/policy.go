@@ -125,8 +125,8 @@ func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 }
 
 // CheckAgain checks a resubmission of a policy that was accepted earlier. It verifies the signature, because p.Name is a hash of
-// the content only. It does not check the signer, which was authorised when the policy was accepted. currentVersion is the current
-// policy's. The error's kind is Invalid, BadSignature, or Conflict if p is not that version.
+// the content only. It does not check the signer, which was authorised when the policy was accepted. The error's kind is Invalid,
+// BadSignature, or Conflict if p.Version differs from currentVersion, the version of the current policy.
 func (p *SignedPolicy) CheckAgain(currentVersion uint64) error {
 	if p.signature == nil && p.Version != currentVersion {
 		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force; "+

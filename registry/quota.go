@@ -8,20 +8,21 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// refundsPerDay is how many recover operations per day refund the quota of the operations that they undo. Without a limit, two
-// keys could grow a history indefinitely. The limit is doubled if the recover leaves no operation undoable, because a thief
-// cannot sign such a recover.
+// refundsPerDay is how many recoveries per day refund the quota of the operations that they undo. Without a limit, two keys could
+// grow a history indefinitely. The limit is doubled if the recovery leaves no operation undoable, because a thief cannot sign
+// such a recovery.
 const refundsPerDay = 3
 
-// Counted is an element of Lineage.Recent: an operation that counts towards quotas, or a recover that has refunded quota.
+// Counted is an element of Lineage.Recent: an operation that counts towards quotas, or a recovery that has refunded quota.
 type Counted struct {
 	Time   Millis
 	Act    Act
 	Undone bool // an undone deactivation, which counts only towards the deactivation quota
 }
 
-// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. A recover is exempt, because only a key stronger than
-// its signer can undo it, which limits the number of recovers in a row. An erase is exempt, because nothing can follow it.
+// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. A recovery is exempt, because the number of
+// recoveries in a row is already limited: only a key stronger than its signer can undo one. An erasure is exempt, because nothing
+// can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
@@ -55,8 +56,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund refunds the quota used by the operations at or after the time "since". This recover or an earlier one has undone them
-// all. The receiver is the lineage after the recover.
+// refund refunds the quota used by the operations at or after the time "since". All of them have been undone, by the current
+// recovery or an earlier one. l is the lineage after the current recovery.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {

@@ -20,7 +20,7 @@ type Replay struct {
 	home          Home
 	policy        *Policy
 	past          bool
-	lineage       *Lineage // nil before the create
+	lineage       *Lineage // nil before the create operation
 	operations    []Accepted
 	known         map[OpID]Outcome               // operations, statuses and acceptances, by name
 	keys          map[jws.Multikey]jws.PublicKey // cache of parsed keys
@@ -45,8 +45,8 @@ type Accepted struct {
 type Outcome struct {
 	ID    ID
 	Name  OpID
-	Seq   uint64 // of an operation; 0 for a statement
-	Time  Millis // registry time of its acceptance
+	Seq   uint64 // the operation's seq; 0 for a statement
+	Time  Millis // registry time at which the object was accepted
 	Known bool   // a duplicate, which changed nothing
 }
 
@@ -144,7 +144,7 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	v, err = r.lineage.Check(op, Env{ // a past history may arrive at a registry of any cluster version, so use the oldest quota rule
+	v, err = r.lineage.Check(op, Env{ // oldest quota rule: a past history may arrive at a registry of any cluster version
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },
@@ -180,7 +180,7 @@ func (r *Replay) append(v Verified) Outcome {
 }
 
 // heldAt returns the disclosures that must still be retained at time now: those of the current record, and of any record that a
-// recover could restore.
+// recovery could restore.
 func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 	held := make(map[Digest]Disclosure)
 	refers := func(seq uint64) {
@@ -204,8 +204,8 @@ func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 	return held
 }
 
-// RecordAt returns the record in the operation with this seq, or nil if that operation has none. Seqs count up from 0, the
-// create, without gaps. The error's kind is NotFound.
+// RecordAt returns the record in the operation with this seq, or nil if that operation has none. The create operation has seq 0,
+// and the numbering has no gaps. The error's kind is NotFound.
 func (r *Replay) RecordAt(seq uint64) (*Record, error) {
 	if seq >= uint64(len(r.operations)) {
 		return nil, Errorf(NotFound, "there is no operation %d in the record's history", seq)
@@ -213,11 +213,11 @@ func (r *Replay) RecordAt(seq uint64) (*Record, error) {
 	return r.operations[seq].Operation.Record, nil
 }
 
-// Lineage returns the record's lineage, or nil before the create. The result must not be modified, and is outdated after the next
-// Apply.
+// Lineage returns the record's lineage, or nil before the create operation. The result must not be modified, and is outdated
+// after the next Apply.
 func (r *Replay) Lineage() *Lineage { return r.lineage }
 
-// InForce returns the current record, or nil before the create and after an erasure. The result must not be modified.
+// InForce returns the current record, or nil before the create operation and after an erasure. The result must not be modified.
 func (r *Replay) InForce() *Record {
 	if r.lineage == nil {
 		return nil
@@ -236,11 +236,12 @@ func (r *Replay) Operations() []Accepted { return slices.Clone(r.operations) }
 // Operation returns the accepted operation with this seq, which must exist. Unlike Operations, it does not copy the list.
 func (r *Replay) Operation(seq uint64) Accepted { return r.operations[seq] }
 
-// LatestIat returns the latest signing time of all operations. That need not be the head's, since the signers' clocks may differ.
+// LatestIat returns the latest signing time of all operations. It can be later than the head's signing time, since the signers'
+// clocks may differ.
 func (r *Replay) LatestIat() int64 { return r.latestIat }
 
 // Held returns the disclosures that a registry retains after the last operation, sorted by digest: those of the current record,
-// and of any record that a recover could restore.
+// and of any record that a recovery could restore.
 func (r *Replay) Held() []Disclosure {
 	return slices.SortedFunc(maps.Values(r.disclosures), func(a, b Disclosure) int { return cmp.Compare(a.Digest, b.Digest) })
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // This file reduces the memory of a history that a verifier caches. Each operation repeats the whole record, so with 64 strands
-// an operation takes about 13 KB. Most of that is the signed text, and digests that also occur in earlier operations.
+// an operation takes about 13 KB. Most of that memory holds the signed text, or digests that also occur in earlier operations.
 
 // Compact returns a history that validates like r, but uses much less memory. Operations that precede the current record keep
 // their Content, but lose their Message and RecordJSON. The result shares memory with r, so call Clone before changing either
@@ -51,7 +51,7 @@ const (
 	bytesPerSigned    = 4   // per byte of signed text; covers the text, its decoded parts and the parsed record
 )
 
-// sharing returns a copy of r that shares the parts that it has in common with an earlier record. It also returns the estimated
+// sharing returns a copy of r that reuses an earlier record's memory wherever the two are equal. It also returns the estimated
 // size of the parts that are not shared.
 func (r *Record) sharing(earlier *Record) (_ *Record, bytes int) {
 	c := *r

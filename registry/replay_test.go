@@ -50,7 +50,7 @@ func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	s.wantRefused(Forbidden, "at most 1s old", "a", s.draftRecover(weak, passport(t, "a b")))
 }
 
-// Applying a recover to a clone does not change the original.
+// Applying a recovery to a clone does not change the original.
 func TestReplayCloneIsIndependent(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

@@ -18,8 +18,9 @@ import (
 
 // These scenarios cover the form of operations: JSON, signatures and sizes.
 //
-// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
-// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments
+// name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
+// scene_test.go.
 
 // scenario pairs the description of a rule with the function that tests it.
 type scenario struct {
@@ -181,7 +182,7 @@ var jsonScenarios = map[string]scenario{
 
 		// Each case replaces c.part with c.by in the payload, which removes a required member or adds a forbidden one.
 		for _, c := range []struct{ act, part, by string }{
-			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
+			{"update", `"id"`, `"country":"fr","id"`}, // only a create operation has a country
 			{"update", `"prev":` + op + `,`, ``},
 			{"update", id, ``},
 			{"update", `"seq":1`, `"seq":0`},
@@ -207,8 +208,8 @@ var jsonScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := string(s.id)
 
-		// The identifier is "did:dcann:fr:" (13 bytes, with the country at offsets 10 and 11), followed by the create's OpID (56
-		// bytes).
+		// The identifier is "did:dcann:fr:" (13 bytes, with the country at offsets 10 and 11), followed by the create operation's
+		// OpID (56 bytes).
 		for _, bad := range []string{
 			strings.ToUpper(id), id[:13] + strings.ToUpper(id[13:]), id[:10] + "FR" + id[12:], "DID" + id[3:],
 			id[:len(id)-1], id + "a", id + "=", "", id[:13],

@@ -7,8 +7,9 @@ import (
 
 // These scenarios cover the uses that organisations declare, and localhost in test countries.
 //
-// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
-// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments
+// name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
+// scene_test.go.
 
 // shop returns the record of a company with these uses.
 func shop(s *scene, uses ...Purpose) *Record {
@@ -19,7 +20,7 @@ func shop(s *scene, uses ...Purpose) *Record {
 	return r
 }
 
-// The use helper returns a declared use of these data classes. max may be nil.
+// The helper "use" returns a declared use of these data classes. max may be nil.
 func use(max *Bounds, classes ...string) Purpose {
 	return Purpose{Purpose: []string{service}, Class: classes, Max: max}
 }

@@ -7,11 +7,12 @@ import (
 
 // These scenarios cover quotas, and the order of checks.
 //
-// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
-// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments
+// name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
+// scene_test.go.
 
-// The scene's clock begins at the constant "start", and advances by a second with each accepted operation. The create counts
-// towards the quotas. Setting s.file.ClusterVersion to 7 marks a rule that applies only from cluster version 7 on.
+// The scene's clock begins at the constant "start", and advances by a second with each accepted operation. The create operation
+// counts towards the quotas. Setting s.file.ClusterVersion to 7 marks a rule that applies only from cluster version 7 on.
 var quotaScenarios = map[string]scenario{
 	"invalid_quota_hour": {"10 operations an hour; a recover still passes", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -27,20 +28,20 @@ var quotaScenarios = map[string]scenario{
 
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is now an hour old
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create operation is now an hour old
 	}},
 	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself", func(s *scene) {
 		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "c d")))
-		for range 3 + 8 { // only the first 3 recovers get a refund
+		for range 3 + 8 { // only the first 3 recoveries get a refund
 			update := s.mustApply("d", s.draft(Update, passport(s, "c d")))
 			s.mustApply("c", s.draftRecover(update, passport(s, "c d")))
 		}
 
 		s.wantRefused(Quota, "10 operations an hour", "c", s.draft(Update, passport(s, "c d")))
 
-		// Undoing the theft refunds the quota of every operation but the create, which leaves room for 9 updates.
+		// Undoing the theft refunds the quota of every operation but the create operation, which leaves room for 9 updates.
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a")))
 		for range 9 {
 			s.mustApply("a", s.draft(Update, passport(s, "a")))
@@ -53,16 +54,16 @@ var quotaScenarios = map[string]scenario{
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a b")))
 
-		for range 5 + 9 { // only 5 more recovers get a refund
+		for range 5 + 9 { // only 5 more recoveries get a refund
 			update := s.mustApply("b", s.draft(Update, passport(s, "a b")))
 			s.mustApply("a", s.draftRecover(update, passport(s, "a b")))
 		}
 
 		s.wantRefused(Quota, "10 operations an hour", "b", s.draft(Update, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is now an hour old
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create operation is now an hour old
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
-		s.wantRetryAfter(12 * time.Second) // until the oldest unrefunded update is an hour old
+		s.wantRetryAfter(12 * time.Second) // the wait lasts until the oldest unrefunded update is an hour old
 	}},
 	"invalid_quota_day": {"30 operations a day", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
@@ -96,7 +97,7 @@ var quotaScenarios = map[string]scenario{
 	"invalid_quota_longest_wait": {"the wait told is the longest of those due", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 
-		// Including the create, this makes 30 operations in a day, 10 of them in the last hour.
+		// Including the create operation, this makes 30 operations in a day, 10 of them in the last hour.
 		for hour, n := range []int{0, 10, 9, 10} {
 			s.now = max(s.now, start.Add(time.Duration(hour)*time.Hour))
 			for range n {
@@ -159,7 +160,7 @@ var orderScenarios = map[string]scenario{
 		content.Prev = s.id.Create()
 		content.Seq = 9
 		s.wantTextRefused(Gone, "", s.signBadly("c", content))
-		content.Act = Erase // a deactivated record allows an erase, but prev is still wrong
+		content.Act = Erase // a deactivated record may be erased, but prev is still wrong
 		s.wantTextRefused(Conflict, "", s.signBadly("c", content))
 	}},
 	"invalid_order_conflict": {"409 prev comes before 400 seq, 403 and 400 iat", func(s *scene) {

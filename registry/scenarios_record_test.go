@@ -10,8 +10,9 @@ import (
 
 // These scenarios cover the content of records and strands.
 //
-// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
-// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments
+// name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
+// scene_test.go.
 
 // sorted iterates over m in key order, so that a scenario is deterministic.
 func sorted[V any](m map[string]V) iter.Seq2[string, V] {
@@ -50,8 +51,8 @@ func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(
 	}
 }
 
-// The passport helper returns a record with the key grant-1, and the organisation helper a provider's record with one endpoint.
-// wantEditsInvalid takes a substring of the expected error ("" for any), and then pairs of old and new payload text.
+// The helper "passport" returns a record with the key grant-1. The helper "organisation" returns a provider's record with one
+// endpoint. wantEditsInvalid takes a substring of the expected error ("" for any), and then pairs of old and new payload text.
 var recordScenarios = map[string]scenario{
 	"invalid_record_keys": {"1 to 5 rotation keys, at most 16 others, no key and no id twice, uses as the kind has them", func(s *scene) {
 		k := func(id, name string, uses ...Use) Key {
@@ -410,7 +411,7 @@ var strandScenarios = map[string]scenario{
 		s.wantHeld(x, y)
 		removedAt := s.now
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y)))
-		s.wantHeld(x, y) // x was removed, but key a could restore it
+		s.wantHeld(x, y) // x was removed, but key "a" could restore it
 
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(x, y)
@@ -440,7 +441,7 @@ var strandScenarios = map[string]scenario{
 
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(y)
-		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // key a signs after b, which makes b's update final
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // key "a" signs after "b", which makes the earlier update final
 		s.wantHeld()
 	}},
 	"valid_disclosures_expire": {"an operation long after finds nothing held of what left the record before", func(s *scene) {

@@ -10,8 +10,9 @@ import (
 
 // These scenarios cover the sequence of operations, recovery, deactivation and erasure.
 //
-// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
-// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments
+// name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
+// scene_test.go.
 
 // window is the recovery window, 72 hours: how long a stronger key can undo an operation.
 const window = DefaultRecoveryWindow
@@ -194,7 +195,7 @@ var recoverScenarios = map[string]scenario{
 		weak := s.mustApply("c", s.draft(Update, passport(s, "a b c")))
 		strong := s.mustApply("a", s.draft(Update, passport(s, "a c")))
 		s.wantRefused(Forbidden, string(strong.Name), "b", s.draftRecover(weak, passport(s, "b")))
-		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // key a cannot undo its own later update
+		s.wantRefused(Forbidden, "", "a", s.draftRecover(weak, passport(s, "b"))) // key "a" cannot undo its own later update
 		s.wantRefused(Forbidden, "", "b", s.draftRecover(strong, passport(s, "b")))
 	}},
 	"valid_recover_of_recover": {"a recover can be undone by a key that is stronger still; what it took off stays off", func(s *scene) {
@@ -298,7 +299,7 @@ var deactivationScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "rotation", "a", s.draftRecover(deactivation, passport(s, "a")))
 
 		s.now++
-		s.wantRefused(Forbidden, "rotation", "a", s.draft(Erase, nil)) // key a is no longer a rotation key
+		s.wantRefused(Forbidden, "rotation", "a", s.draft(Erase, nil)) // key "a" is no longer a rotation key
 		s.mustApply("b", s.draft(Erase, nil))
 	}},
 	"invalid_after_erase": {"after an erase everything is gone, the old create too", func(s *scene) {

@@ -11,8 +11,9 @@ import (
 
 // These scenarios cover status statements, and the acceptance of strands by providers.
 //
-// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments name test keys: "a" is
-// the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in scene_test.go.
+// TestSampleHistoriesMatchTheirScenarios runs each scenario, and compares its steps with a file in testdata/histories. Arguments
+// name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
+// scene_test.go.
 
 // draftStatus returns a status statement about the scene's organisation. It names the head of the record.
 func (s *scene) draftStatus(status OrgStatus, epoch uint64) StatusContent {
@@ -25,7 +26,7 @@ var organisationScenarios = map[string]scenario{
 	"valid_accreditation": {"an organisation is pending until a status names its head", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
-		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault"))) // the identity is unchanged, so it stays active
+		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault"))) // the identity is unchanged, so the organisation stays active
 		suspended := s.draftStatus(OrgSuspended, 1)
 		suspended.Reason = "complaint 17"
 		s.mustSetStatus(suspended)
@@ -184,7 +185,7 @@ var organisationScenarios = map[string]scenario{
 		text := string(s.signText("registry", strings.Replace(header, TypStatus, TypAcceptance, 1), payload))
 		s.submitStatusText(Invalid, "typ", strings.TrimSuffix(text, "~"), false)
 		text = string(s.signText("registry", header, payload))
-		s.submitStatusText(Invalid, "", text, false) // unlike an operation, a statement must not end in ~
+		s.submitStatusText(Invalid, "", text, false) // unlike an operation, a statement must not end in "~"
 		s.submitStatusText(TooLarge, "8192", strings.Repeat("x", MaxStatement+1), false)
 	}},
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // scene runs a scenario against an in-memory registry, and records every step, so that the history can be written to testdata.
-// The fields id and now are the record and the registry time for the next operation.
+// The next operation applies to the record s.id, at the registry time s.now.
 type scene struct {
 	*testing.T
 	reg         *memRegistry
@@ -46,7 +46,7 @@ func (s *scene) draft(act Act, r *Record) Content {
 	return content
 }
 
-// draftRecover returns the content of a recover that undoes op. The new record is r.
+// draftRecover returns the content of a recovery that undoes op. The new record is r.
 func (s *scene) draftRecover(op *Operation, r *Record) Content {
 	content := s.draft(Recover, r)
 	content.Undo = op.Name

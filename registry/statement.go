@@ -164,7 +164,7 @@ type AcceptanceEnv struct {
 	Now            Millis // the registry time of the statement's log entry
 	Clock          Millis // the leader's clock; 0 means Now
 	Policy         *Policy
-	Passport       *Lineage // of the statement's subject; nil if there is no such record
+	Passport       *Lineage // the lineage of the statement's subject; nil if there is no such record
 	Strand         *Strand  // the strand that the statement names; nil unless the current record discloses it
 	Provider       *Lineage
 	ProviderRecord *Record
@@ -208,8 +208,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 		return AcceptanceState{}, err
 	}
 	if moves := env.Passport.closedMoves(); moves != nil && a.Iat < moves[len(moves)-1].Closed.Unix() {
-		// An acceptance signed before the move may have been withdrawn, and the holder may have left that withdrawal out of the
-		// move.
+		// An acceptance that was signed before the passport moved may have been withdrawn since. The holder may have left that
+		// withdrawal out of the imported history.
 		return AcceptanceState{}, conflict(env.Passport,
 			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
 	}

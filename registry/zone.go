@@ -17,7 +17,7 @@ type ZoneVersion struct {
 // RoleVersion identifies one version of a root zone file, root.json or targets.json.
 type RoleVersion struct {
 	Version int64  `json:"version"` // starts at 1
-	SHA256  string `json:"sha256"`  // of the canonical JSON that was signed, in hexadecimal
+	SHA256  string `json:"sha256"`  // hash of the canonical JSON that was signed, in hexadecimal
 }
 
 // Text returns the canonical JSON of z. The log leaf for z commits to this text.

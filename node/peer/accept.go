@@ -21,7 +21,7 @@ import (
 // The acceptor's replies to the dialler's first byte.
 const (
 	answerYes = '+'
-	answerNo  = '-' // followed by one byte of length and the reason
+	answerNo  = '-' // followed by a length byte, then the reason
 )
 
 // acceptPause is how long the mesh waits after a failed accept. The usual cause is too many open files.
@@ -67,7 +67,8 @@ func (m *Mesh) serveConn(l *link) {
 	}
 
 	config := m.identity.Load().tlsConfig()
-	// This hook only records that the ClientHello has arrived. Eviction treats such connections separately from idle ones.
+	// This hook only records that the ClientHello has arrived. Eviction distinguishes connections that have started a handshake
+	// from idle ones.
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()

@@ -144,8 +144,8 @@ func decodeRefusal(reason string) error {
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in http://n2/path. The
-// scheme is http, because the mesh does the TLS. The callback returns where a node listens, or false if that is not
-// known.
+// scheme is http, because the mesh does the TLS. addressOfNode returns the address at which a node listens, or false if the
+// address is unknown.
 //
 // Connections are reused. At most CallsPerNode are open to one node, and further calls wait. Only the request's context limits
 // how long a response may take.

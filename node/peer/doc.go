@@ -23,6 +23,6 @@
 // whose peer presented a certificate that is no longer valid (reverify.go). An open connection is not closed when Admit stops
 // accepting its node.
 //
-// Start reading at Mesh (mesh.go); accept.go and dial.go are the two ends of a connection. Authority (issue.go) issues the
-// certificates.
+// Start reading at Mesh (mesh.go); accept.go and dial.go are the two ends of a connection. CertificateAuthority (issue.go)
+// issues the certificates.
 package peer

@@ -21,7 +21,8 @@ type identity struct {
 	summary       wire.NodeCertificate
 }
 
-// CheckCertificateFiles returns the error that Open would return for the Cert, Key and CA files. Only those fields and Name must be set.
+// CheckCertificateFiles returns the error that Open would return for the Cert, Key and CA files. It needs only those three fields
+// and Name.
 func (c Config) CheckCertificateFiles() error {
 	_, err := c.load(time.Now())
 	return err
@@ -32,7 +33,7 @@ func (c Config) CheckCertificateFiles() error {
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := pemfile.LoadKeyPair(c.Cert, c.Key)
 	if err != nil {
-		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", so the prefix completes the setting's name
+		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", which gives "node-cert" or "node-key"
 	}
 
 	caPEM, err := pemfile.Read(c.CA)
@@ -128,15 +129,14 @@ func (m *Mesh) loadFirstIdentity() error {
 	return pemfile.RetryLoadDuringRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
 }
 
-// Reload reads the certificate, key and CA files. If any has changed, new connections use the new files, and the first result is
-// true.
+// Reload reads the certificate, key and CA files. If any has changed, Reload returns true, and new connections use the new files.
 //
-// Reload rejects files that Open would reject, and keeps the old ones. It returns that error once, and again only after another
-// change. While a file cannot be read, each call returns an error. If rejected files become valid later, for example because a
-// validity period begins, Reload accepts them then.
+// If Open would reject the new files, Reload returns an error and keeps using the old ones. It repeats the error only after the
+// files have changed again. While a file cannot be read, each call returns an error. If rejected files become valid later, for
+// example because a validity period begins, Reload accepts them then.
 //
-// Each call also closes the connections whose peer's certificate is no longer valid, because it has expired or its CA was
-// removed. So Reload should be called every few seconds. Safe for concurrent use.
+// Reload should be called every few seconds, because it also closes each connection whose peer has a certificate that has expired
+// or whose CA was removed. Safe for concurrent use.
 func (m *Mesh) Reload() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()

@@ -145,7 +145,7 @@ func TestOpenWaitsForCertificateRenewalToFinish(t *testing.T) {
 				m := open(t, c)
 				renewal.Wait()
 
-				// Open may have read the old, still valid pair just before its replacement, so reload.
+				// Reload, because Open may have read the old, still valid key pair just before it was replaced.
 				if _, err := m.Reload(); err != nil {
 					t.Fatal(err)
 				}

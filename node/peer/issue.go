@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// AuthorityValidity is how long the certificate of a new Authority is valid: about ten years.
+	// AuthorityValidity is how long the certificate of a new CertificateAuthority is valid: about ten years.
 	AuthorityValidity = 10 * 365 * 24 * time.Hour
 	// backdate is how far a certificate's validity begins in the past, for nodes whose clocks are slow.
 	backdate = 5 * time.Minute
@@ -52,8 +52,8 @@ func NewCertificateAuthority(commonName string, now time.Time) (*CertificateAuth
 	return &CertificateAuthority{cert: cert, key: key}, nil
 }
 
-// LoadCertificateAuthority parses the output of Authority.PEM. certsPEM may also hold other CAs' certificates; LoadCertificateAuthority uses the one
-// that matches the key.
+// LoadCertificateAuthority parses the output of CertificateAuthority.PEM. If certsPEM holds several CAs' certificates, it uses
+// the one that matches the key.
 func LoadCertificateAuthority(certsPEM, keyPEM []byte) (*CertificateAuthority, error) {
 	certs, err := parseCerts(certsPEM)
 	if err != nil {
@@ -88,7 +88,7 @@ func (a *CertificateAuthority) HasIssued(certPEM []byte) (bool, error) {
 	return certs[0].CheckSignatureFrom(a.cert) == nil, nil
 }
 
-// ExpiresAt returns when the CA certificate expires. No certificate that the CA issues is valid for longer.
+// ExpiresAt returns when the CA certificate expires. No certificate that the CA issues expires later.
 func (a *CertificateAuthority) ExpiresAt() time.Time { return a.cert.NotAfter }
 
 // parseCerts reads the certificates in text. It returns an error if there is none.
@@ -119,8 +119,8 @@ func (a *CertificateAuthority) PEM() (cert, key []byte, err error) {
 	return certToPEM(a.cert), key, nil
 }
 
-// IssueCertificate creates a key and a certificate for the named node, both as PEM. The certificate allows server and client authentication.
-// Its first DNS name is the node's name. Each host is added as a further DNS name, or as an IP address.
+// IssueCertificate creates a key and a certificate for the named node, both as PEM. The certificate allows server and client
+// authentication. Its first DNS name is the node's name. Each host is added as a further DNS name, or as an IP address.
 //
 // The certificate is valid for the given duration from now, but it never outlives the authority's own certificate.
 func (a *CertificateAuthority) IssueCertificate(nodeName string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {

@@ -53,7 +53,8 @@ func (l *layer) end() {
 
 // Accept waits for the next connection. After Close of the layer or of the mesh, the error is net.ErrClosed.
 func (l *layer) Accept() (net.Conn, error) {
-	// Check l.done first. If the layer is closed while a connection is ready, a single select would pick one of them at random.
+	// Check l.done first. If the layer is closed while a connection is ready, a single select would choose between the two cases
+	// at random.
 	select {
 	case <-l.done:
 		return nil, net.ErrClosed

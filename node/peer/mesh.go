@@ -88,8 +88,8 @@ type link struct {
 	owner  *layer // the Raft layer whose Close also closes this link, or nil
 	member string // the authenticated member's name; empty for a dialled link
 
-	// An unauthenticated link belongs to three nested eviction groups (see pendingConns). This field points to the groups' shared
-	// size counters, from the widest group to the narrowest.
+	// groups points to the shared size counters of an unauthenticated link's three nested eviction groups (see pendingConns),
+	// from the widest group to the narrowest.
 	groups [3]*int
 
 	peerCert peerCert // set after the TLS handshake

@@ -39,7 +39,7 @@ const (
 type addrCounts struct{ all, idle, handshaking int }
 
 // memberKey identifies one of a member's two addresses: the address that this node dials, or the address that the member connects
-// from. Members can move, so only the newest of each is kept.
+// from. A member can move, so only the newest address of each kind is kept.
 type memberKey struct {
 	member  string
 	dialled bool // true for the address that this node dials

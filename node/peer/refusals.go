@@ -52,7 +52,8 @@ type routineRefusal struct{ error }
 func (r routineRefusal) Unwrap() error { return r.error }
 
 // refuseOutsider returns the error for a node that has a valid certificate but is not a member. Refusing such a node's Raft
-// connections is routine only if the node was just removed: it keeps starting elections until it learns of its removal.
+// connections is routine only if the node was just removed. A removed node keeps starting elections until it learns of its
+// removal.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)
 	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"
@@ -72,7 +73,7 @@ func (m *Mesh) refuseOutsider(name string, k kind) error {
 // removalMemory is how long a non-member is treated as recently removed, after its last connection as a member has closed.
 const removalMemory = 2 * time.Minute
 
-// wasLinked reports whether the named node opened a connection as a member that is still open, or that closed within
+// wasLinked reports whether a connection that the named node opened as a member is still open, or has closed within
 // removalMemory.
 func (m *Mesh) wasLinked(name string) bool {
 	m.mu.Lock()

@@ -450,7 +450,7 @@ func TestRepeatedRPCsFromNonMemberCauseWarning(t *testing.T) {
 }
 
 // A removed node may start elections until its operator stops it, so its Raft connections are logged at INFO at first. Later
-// connections are warnings, because its key may have been stolen.
+// connections are logged as warnings, because the node's key may have been stolen.
 func TestNodeWarnsIfRemovedPeerKeepsConnecting(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -14,7 +14,8 @@ import (
 // CertificateSummary returns a summary of the node certificate and CAs that are in use.
 func (m *Mesh) CertificateSummary() wire.NodeCertificate { return m.identity.Load().summary }
 
-// ReadCertificateSummary returns a summary of the node certificate and CAs in the files on disk. It returns the same errors as CheckCertificateFiles.
+// ReadCertificateSummary returns a summary of the node certificate and CAs in the files on disk. It returns the same errors as
+// CheckCertificateFiles.
 func (c Config) ReadCertificateSummary() (wire.NodeCertificate, error) {
 	id, err := c.load(time.Now())
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // default settings.
 const DefaultRetryDelay = time.Second
 
-// Unavailablef returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
+// Unavailablef returns an error of kind registry.Unavailable, which tells the caller to retry after DefaultRetryDelay.
 func Unavailablef(format string, args ...any) error {
 	return &registry.Error{
 		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: DefaultRetryDelay, Cause: cause.FromFormatArgs(args...),
@@ -71,8 +71,8 @@ var (
 	// known address.
 	ErrDuplicateNode error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
-	// ErrCallerNotMember is returned to a node that is not a member of the cluster. The message is worded for that node's
-	// clients.
+	// ErrCallerNotMember is returned to a calling node that is not a member of the cluster. The message is written for the
+	// calling node's clients.
 	ErrCallerNotMember = &registry.Error{
 		Kind: registry.Unavailable, RetryAfter: DefaultRetryDelay, Cause: cause.NotMember,
 		Detail: "the node that was asked is not a member of the registry any more: ask another",

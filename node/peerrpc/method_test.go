@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This helper encodes and decodes err, as an RPC does.
+// sent encodes and decodes err, as an RPC does.
 func sent(t *testing.T, err error) error {
 	t.Helper()
 	reply, err := EncodeReply(EmptyMessage{}, err)

@@ -46,8 +46,8 @@ func CheckAddress(address string) error {
 // Network is the transport between the nodes of a registry (mutual TLS on one port). Package node implements it
 // with node/peer. Tests implement it with a network that loses messages.
 type Network interface {
-	// Connect opens the node's connections. From then on, the handler serves the calls of other nodes, and the address function
-	// resolves node names. At most one Links is open at a time.
+	// Connect opens the node's connections. From then on, handler serves the calls of other nodes, and the address function
+	// resolves node names. At most one Links value is open at a time.
 	Connect(address func(name string) (hostport string, ok bool), handler Handler) (Links, error)
 }
 
@@ -92,8 +92,8 @@ type AddressProber interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 
-// IsValidNodeName reports whether a node name is valid: 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at each
-// end.
+// IsValidNodeName reports whether a node name is valid: 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at
+// each end.
 func IsValidNodeName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
@@ -101,7 +101,7 @@ var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 // NodeProfile is a node's description of itself, which "dcann cluster status" shows. Only the operator may see it.
 type NodeProfile struct {
 	ConfiguredPeers []Peer            `cbor:"1,keyasint,omitempty"` // the 'node' setting that the next start would read
-	Settings        map[string]string `cbor:"2,keyasint,omitempty"` // by name: the settings in use that are usually the same on all voters
+	Settings        map[string]string `cbor:"2,keyasint,omitempty"` // the settings in use that usually match on all voters, keyed by name
 	Warnings        []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as the certificate check
 	Notes           []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error
 

@@ -47,7 +47,8 @@ func PlanAddNodes(env Dependencies, dir string, newNodes []Node, options NodeOpt
 	return &AddNodesPlan{Cluster: d, added: newNodes, voters: voters}, nil
 }
 
-// VoterConfigFile returns the settings file of an existing voter. The operator can join the new nodes through that voter.
+// VoterConfigFile returns the settings file of an existing voter. The operator can use that voter to add the new nodes to the
+// cluster.
 func (a *AddNodesPlan) VoterConfigFile() string { return a.voters[0].file }
 
 // Write creates the directories of the new nodes.

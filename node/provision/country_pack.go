@@ -71,8 +71,8 @@ type ServerArchives struct {
 	contents [][]byte // in the order of Paths
 }
 
-// BuildArchives copies the published zone's root file to each node's directory, and then validates the node's settings file with
-// the callback. It returns the archives without writing them.
+// BuildArchives copies the published zone's root file to each node's directory, and then calls validate on the node's settings
+// file. It returns the archives without writing them.
 func (c *CountryDir) BuildArchives(validate func(configFile string) error) (*ServerArchives, error) {
 	all := &ServerArchives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)

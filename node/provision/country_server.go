@@ -25,8 +25,8 @@ const (
 	backupFlags = settingsDir + "backup.env" // read by the backup timers; earlier releases kept the age public key in it
 )
 
-// Server is one machine of a country. Each runs a node, an auditor and a resolver. Clients require an auditor's cosignature, so
-// with a single auditor, one machine's outage would stop all new proofs.
+// Server is one machine of a country. Each runs a node, an auditor and a resolver. Each has its own auditor because clients
+// require an auditor's cosignature. With a single auditor, one machine's outage would stop all new proofs.
 type Server struct {
 	Node
 	Domain string

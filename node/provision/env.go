@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Dependencies holds the dependencies that the caller provides.
+// Dependencies is what this package needs from its caller.
 type Dependencies struct {
 	Now    func() time.Time
 	Notify func(format string, args ...any) // reports a warning or progress
@@ -29,7 +29,7 @@ type Dependencies struct {
 	// ReferencedFiles returns the input files that a settings file refers to. path must be absolute.
 	ReferencedFiles func(path string) ([]string, error)
 
-	// ReplaceSetting replaces the named setting with the given lines, and returns the new text. The first argument is the current
+	// ReplaceSetting replaces the named setting with the given lines, and returns the new text. The saved argument is the current
 	// text of the file at path.
 	ReplaceSetting func(saved []byte, path, name string, lines []string) ([]byte, error)
 }

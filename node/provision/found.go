@@ -27,7 +27,7 @@ type ClusterOptions struct {
 
 	CheckpointKey string // a key name for the keyring; empty to generate a key
 	LogHost       string
-	LogHostChosen bool // LogHost was set explicitly, as a non-test country requires
+	LogHostChosen bool // LogHost was set explicitly; required in a non-test country
 }
 
 // NewClusterDir generates the keys and settings of a new registry. It writes nothing.
@@ -62,7 +62,7 @@ func NewClusterDir(env Dependencies, o ClusterOptions) (*ClusterDir, error) {
 	return d, nil
 }
 
-// planCluster returns a Cluster for the given nodes, without any keys yet. It warns if some nodes cannot reach each other.
+// planCluster returns a ClusterDir for the given nodes, without any keys yet. It warns if some nodes cannot reach each other.
 func planCluster(env Dependencies, dir string, plan []Node, logHost string) *ClusterDir {
 	warnOfLoopback(env, plan)
 
@@ -87,7 +87,7 @@ func (d *ClusterDir) addProductionDefaults(signedElsewhere bool) (err error) {
 	if _, set := settings["backup-recipients"]; set {
 		return nil
 	}
-	if signedElsewhere { // the registry may already have a backup key, and a second one would not be kept safe
+	if signedElsewhere { // the registry may already have a backup key, and nobody would keep a second one safe
 		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
 			"which age-keygen -y backup-key.txt prints")
 	}

@@ -68,8 +68,8 @@ func (d *ClusterDir) renewal(nodes []member, expires time.Time, names ...string)
 	return RenewalResult{Files: files, Expires: expires}
 }
 
-// AddCertificateAuthority creates a new CA, which issues all later certificates. It writes the CA certificates before the key, so that after
-// an interruption the key still matches one of them.
+// AddCertificateAuthority creates a new CA, which issues all later certificates. It writes the CA certificates before the key, so
+// that after an interruption the key still matches one of them.
 func (d *ClusterDir) AddCertificateAuthority() (RenewalResult, error) {
 	next, err := newAuthority(d.Country, d.env.Now())
 	if err != nil {
@@ -92,8 +92,8 @@ func (d *ClusterDir) AddCertificateAuthority() (RenewalResult, error) {
 	return d.renewal(d.members, next.ExpiresAt(), nodeCAFile), nil
 }
 
-// DropOldCertificateAuthorities removes all CAs but the newest. It fails if any node's certificate was issued by an older CA, because the
-// other nodes would reject that node.
+// DropOldCertificateAuthorities removes all CAs but the newest. It fails if any node's certificate was issued by an older CA,
+// because the other nodes would reject that node.
 func (d *ClusterDir) DropOldCertificateAuthorities() (RenewalResult, error) {
 	for _, n := range d.members {
 		path := d.path(n.Name, nodeCertFile)

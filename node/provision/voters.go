@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// RenderSettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as "dcann
-// serve" would, and writes nothing. The Overview is the leader's view, or empty if the voters did not come from the leader.
+// RenderSettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as
+// "dcann serve" would, and writes nothing. The cluster argument is the leader's view, or empty if the voters did not come from
+// the leader.
 func RenderSettingsWithVoters(env Dependencies, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {

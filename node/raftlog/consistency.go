@@ -9,13 +9,14 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// CheckMatchesState is the startup check that the Raft log and the state database belong together. Its arguments are the durable
-// index, which is the last entry whose effects the state holds on disk, and that entry's term. It returns an error if
+// CheckMatchesState is the startup check that the Raft log and the state database belong together. durableIndex is the index of
+// the last entry whose effects the state holds on disk, and durableTerm is that entry's term. It returns an error if
 //
-//   - the log begins later than the entry after the durable index: the entries in between are lost;
-//   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote with it;
-//   - the log's entry at the durable index has a different term: log and state come from different histories;
-//   - an entry after the durable index, which Raft must replay, is missing or corrupt.
+//   - the log begins later than the entry after durableIndex: the entries in between are lost;
+//   - the state has a higher term than the log's stable store: the log file, which also holds the node's vote, was lost or rolled
+//     back;
+//   - the log's entry at durableIndex has a different term: log and state come from different histories;
+//   - an entry after durableIndex, which Raft must replay, is missing or corrupt.
 func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -92,8 +93,8 @@ func (l *Log) AlignWithSnapshot(index, term uint64) error {
 }
 
 // deleteTail deletes the entries in the range from..last, in batches from the end. The range's first entry is the one that
-// conflicts with the snapshot, so it is deleted last. After a crash, the next start then finds the conflict again and finishes
-// the deletion.
+// conflicts with the snapshot, and is deleted last. If the node crashes before that, the next start finds the conflict again and
+// finishes the deletion.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

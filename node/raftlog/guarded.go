@@ -57,7 +57,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // err is both the error of later writes and the reason for stopping
+	g.stopNode(err, err) // later writes return err, and the node stops because of it
 	runtime.Goexit()
 	return err
 }
@@ -107,13 +107,14 @@ func (g *GuardedLog) store(entries []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 //
-// Raft deletes a prefix after it has taken a snapshot. The snapshot's index can be that of a no-op or a barrier entry. Raft does
-// not pass those to the state, so the state's durable index can be lower. The prefix is deleted only up to the durable index,
-// because at startup the log must continue where the state ends.
+// Raft deletes a prefix after it has taken a snapshot. The snapshot's last entry can be a no-op or a barrier. Raft does not pass
+// such entries to the state, so the state's durable index can be lower than the snapshot's index. The prefix is deleted only up
+// to the durable index, because at startup the log must continue where the state ends.
 //
 // Raft deletes a suffix that conflicts with a new leader's log. A range that ends at the last index is always such a suffix,
 // because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed entries,
-// the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of deleting them.
+// the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of deleting those
+// entries.
 func (g *GuardedLog) DeleteRange(firstIndex, lastIndex uint64) error {
 	last, err := g.LastIndex()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// DurationHistogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket is included only in Count
-// and Sum.
+// DurationHistogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket is included only in
+// Count and Sum.
 type DurationHistogram struct {
 	Count  uint64
 	Sum    time.Duration

@@ -61,8 +61,8 @@ type Log struct {
 	file File
 }
 
-// Open opens the log at path with openFile, which RewriteFile also uses for the replacement file. If the log can no longer
-// be written, onFatalError receives the reason, and the node must stop. That callback must not block.
+// Open opens the log at path with openFile. RewriteFile later uses openFile for the replacement file too. If the log can no
+// longer be written, onFatalError receives the reason, and the node must stop. onFatalError must not block.
 func Open(path string, openFile func(path string) (File, error), onFatalError func(error)) (*Log, error) {
 	file, err := openFile(path)
 	if err != nil {
@@ -189,7 +189,7 @@ func (l *Log) DeleteRange(firstIndex, lastIndex uint64) error {
 	}
 
 	if lastIndex >= last {
-		defer l.startTiming(&l.writingSince)() // like an append, it blocks Raft's main goroutine
+		defer l.startTiming(&l.writingSince)() // like an append, this deletion blocks Raft's main goroutine
 		return l.write(func() error {
 			l.noteOverwrite(firstIndex) // a running RewriteFile may have copied these entries already
 			return l.file.DeleteRange(firstIndex, lastIndex)
@@ -281,7 +281,7 @@ func (l *Log) SizeBytes() int64 { return l.size.retained() }
 // SizeBytesAfterIndex returns the approximate size of the entries after index.
 func (l *Log) SizeBytesAfterIndex(index uint64) int64 { return l.size.after(index) }
 
-// FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only RewriteFile reclaims it.
+// FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only RewriteFile reclaims that space.
 func (l *Log) FreeBytes() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

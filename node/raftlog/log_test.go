@@ -218,7 +218,7 @@ func TestPermanentWriteErrorIsFatal(t *testing.T) {
 	}
 }
 
-// Deleting a large entry leaves free pages in Bolt's file. Rewrite makes a file without them.
+// Deleting a large entry leaves free pages in Bolt's file. RewriteFile makes a file without them.
 func TestRewriteReclaimsFreePages(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20

@@ -139,7 +139,8 @@ func TestRewriteDoesNotLoseConcurrentWrites(t *testing.T) {
 			default:
 			}
 
-			// In each term, drop the last 0, 5 or 10 entries and append 20. Beyond 600 entries, also drop the first 100.
+			// In each term, drop the last 0, 5 or 10 entries and append 20. If the log has more than 600 entries, also drop the
+			// first 100.
 			from := last - 5*(term%3)
 			if from < last {
 				if err := s.DeleteRange(from+1, last); err != nil {

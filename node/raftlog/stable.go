@@ -13,8 +13,8 @@ import (
 )
 
 // stable is the raft.StableStore that Raft uses for its term and vote. Raft panics if it cannot save its term, so Set never
-// returns an error. On a full disk, Set waits for space; without space the node could neither vote nor lead anyway. On any other
-// error, or when the node closes, Set terminates the calling goroutine with runtime.Goexit.
+// returns an error. On a full disk, Set waits for space, because the node could neither vote nor lead on a full disk anyway. On
+// any other error, or when the node closes, Set terminates the calling goroutine with runtime.Goexit.
 type stable struct {
 	*Log
 	quit <-chan struct{} // closed when the node closes

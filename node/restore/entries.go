@@ -28,7 +28,7 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangeFileHeader
-	before registry.Millis // time of the last entry before this file; a restore "--until" then omits this file
+	before registry.Millis // time of the last entry before this file; setting --until to it omits this file
 }
 
 // fileEntry is a Raft entry from a change file.

@@ -16,12 +16,12 @@ import (
 // This file decides which checkpoint keys a restore trusts. Keys are compared without their log's origin, because a registry
 // keeps its key across a restore, although the origin changes.
 
-// TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. The state is unverified, so a TrustedKeySource
-// must not trust its contents.
+// TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. It must not trust the contents of
+// that state, which is not verified yet.
 type TrustedKeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
-// KeySourceFromLogKeys returns a TrustedKeySource that filters the given note verifier keys, and keeps those for a log of the restored
-// country.
+// KeySourceFromLogKeys returns a TrustedKeySource that filters the given note verifier keys, and keeps those for a log of the
+// restored country.
 func KeySourceFromLogKeys(keys []string) TrustedKeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
 		for _, key := range keys {
@@ -34,9 +34,9 @@ func KeySourceFromLogKeys(keys []string) TrustedKeySource {
 	}
 }
 
-// KeySourceFromPolicy returns a TrustedKeySource for the checkpoint keys in the registry's first policy. It also includes the keys of
-// each restored policy that a chain of valid signatures links to the first. The chain stops at a new operator's policy, which
-// only the root zone can authenticate.
+// KeySourceFromPolicy returns a TrustedKeySource for the checkpoint keys in the registry's first policy. It also includes the
+// keys of each restored policy that a chain of valid signatures links to the first. The chain stops at a new operator's policy,
+// which only the root zone can authenticate.
 func KeySourceFromPolicy(firstPolicy *registry.Policy) TrustedKeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys := slices.Clone(firstPolicy.Checkpoint)

@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-// checkBackupDir returns an error if backup-dir has writes that the given files lack. A restore never uses those writes
-// implicitly, because each voter may have different files, and all must reach the same state. A plan or a test restore loses
-// nothing, so it gets only a warning.
+// checkBackupDir returns an error if backup-dir has writes that the files chosen for the restore lack. A restore never uses those
+// writes implicitly, because each voter may have different files, and all voters must reach the same state. A plan or a test
+// restore loses nothing, so it gets only a warning.
 //
-// The Timeline argument describes how far the given files reach. The Catalog argument holds any files that the restore has
+// The argument "given" describes how far the chosen files reach. The argument "listed" holds any files that the restore has
 // already considered.
 func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, listed backups.Catalog) error {
 	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
@@ -49,8 +49,8 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	return fmt.Errorf("nothing was restored, because %s", advice)
 }
 
-// findLater returns the path and timeline of a stored file with writes that the given files lack. The path is "" if there is no
-// such file. The last result is true if all such writes are in change files of the given timeline.
+// findLater returns the path and timeline of a stored file with writes that the chosen files lack. The path is "" if there is no
+// such file. The result "continues" is true if all such writes are in change files of the chosen timeline.
 func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later, timeline string, continues bool) {
 	// Compare by time if a file belongs to another timeline or is a stale backup, because its Raft indexes are not comparable.
 	isDatedLater := func(timeline string, made time.Time) bool {

@@ -84,7 +84,7 @@ func (o *omitter) add(taped tapedEntry) (err error) {
 }
 
 // edit removes the unproved commands from an entry. After the first omission, it also removes the commands that the original
-// registry rejected, because the new state might accept them.
+// registry rejected, because the restored state might accept them.
 func (o *omitter) edit(e *editedEntry) (err error) {
 	edited := *e.original
 	edited.Commands = slices.Clone(edited.Commands)

@@ -58,8 +58,8 @@ func TestRestoreOmitsRestOfRaftEntryAfterSeal(t *testing.T) {
 	}
 }
 
-// The registry accepted a policy from its new operator, and therefore rejected a later policy from the old operator. That policy
-// must stay rejected even if the restore omits the new operator's policy.
+// The registry accepted a policy from its new operator, and therefore rejected a later policy from the old operator. The old
+// operator's policy must stay rejected even if the restore omits the new operator's policy.
 func TestRejectedWriteStaysRejectedAfterPartialRestore(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	late := c.policy(c.accreditation, func(p *registry.Policy) { p.PerDay++ })
@@ -285,8 +285,8 @@ func (h *outageHistory) expectMovesCanBeRepeated(t *testing.T, f *restoreFixture
 	}
 }
 
-// expectAlteredFilesAreRefused checks that the restore detects tampering with entries that follow an omitted write. The omission
-// alone already makes the restored state differ from the hashes in the files.
+// expectAlteredFilesAreRefused checks that the restore detects tampering with entries that follow an omitted write. This case is
+// special because the omission alone already makes the restored state differ from the hashes in the files.
 func (h *outageHistory) expectAlteredFilesAreRefused(t *testing.T) {
 	h.add(h.acceptance(h.createWithStrand()))
 	index := h.add(h.operation(nil))

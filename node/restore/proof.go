@@ -132,7 +132,8 @@ func (e *evidence) note(f *finding) {
 	}
 }
 
-// notBefore returns the given time, or the last checkpoint's time if that is later because the registry's clock was ahead.
+// notBefore returns the later of now and the last checkpoint's time. The checkpoint's time can be later if the registry's clock
+// was ahead.
 func (e *evidence) notBefore(now time.Time) time.Time {
 	if last := e.lastCheckpoint(); last != nil && last.Time.After(now) {
 		return last.Time
@@ -140,8 +141,8 @@ func (e *evidence) notBefore(now time.Time) time.Time {
 	return now
 }
 
-// needsCheckpoint reports whether commands of this type are validated against the root zone, a check that only the leader can
-// make. A restore can trust such a command only if a checkpoint covers it.
+// needsCheckpoint reports whether commands of this type are validated against the root zone. Only the leader can do that
+// validation, so a restore can trust such a command only if a checkpoint covers it.
 func needsCheckpoint(kind state.CommandType) bool {
 	switch kind {
 	case state.SuccessionCommand, state.ZoneCommand, state.ArrivalCommand, state.DepartureCommand, state.ForeignAcceptanceCommand:

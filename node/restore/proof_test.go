@@ -146,8 +146,8 @@ func TestRestoreRejectsForgedEntryAfterLastTrustedSeal(t *testing.T) {
 	}
 }
 
-// Before cluster version 8, even an honest registry could store a bad signature. The restore accepts it if a trusted checkpoint
-// proves that the files were not tampered with.
+// Before cluster version 8, even an honest registry could store a bad signature. The restore accepts such a signature if a
+// trusted checkpoint proves that the files were not tampered with.
 func TestRestoreAcceptsBadSignatureIfCheckpointCoversIt(t *testing.T) {
 	c := newChronicle(t, 7)
 	c.add(withBadSignature(c.operation(nil)))

@@ -77,7 +77,7 @@ func (q *backupQueue) replaceHead(failure error) error {
 }
 
 // replaceChanges handles a replay that failed after the given Raft index. If other files hold the same entries as the failed
-// change file, it drops that file. Otherwise it switches to a backup with a higher index.
+// change file, it drops the failed file. Otherwise it switches to a backup with a higher index.
 func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	head := q.waiting[0]
 

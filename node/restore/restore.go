@@ -94,7 +94,8 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.RestorePla
 			continue
 		}
 
-		// This backup is not essential if its node wrote change files after it, because their names show how far the node got.
+		// This backup is not essential if its node later wrote change files, because the names of those files show how far the
+		// node got.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})

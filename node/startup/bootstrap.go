@@ -23,8 +23,8 @@ import (
 // hello, a call that returns the peer's status. HelloReply.HasRun shows whether the peer belongs to a cluster that has run.
 
 // PeerPollInterval is the longest interval at which a waiting node polls its peers. A node without data polls at least every
-// quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
-// and that leader would demote it to a non-voter.
+// quarter of HeartbeatTimeout. If a founding member polled too late, the others would already have elected a leader, which would
+// demote the late member to a non-voter.
 const PeerPollInterval = 300 * time.Millisecond
 
 // bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
@@ -142,9 +142,9 @@ func samePeers(a, b []peerrpc.Peer) bool {
 	return slices.Equal(a, b)
 }
 
-// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority,
-// it also stores the members that were dropped then, whose Raft messages this node must ignore. It runs before Raft
-// starts.
+// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority, it also
+// stores the members that the recovery dropped, because this node must ignore their Raft messages. storeAdmission runs before
+// Raft starts.
 func (b *startup) storeAdmission(admission AdmitReply) error {
 	if err := b.data.storeReceivedRecovery(admission.Recovered); err != nil {
 		return err
@@ -154,8 +154,8 @@ func (b *startup) storeAdmission(admission AdmitReply) error {
 		return err
 	}
 
-	// The identity record, which marks the data as this node's and clears the rolled-back flag, is written last. After a
-	// crash before this write, the node asks for admission again.
+	// Write the identity record last. It marks the data as this node's, and clears the rolled-back flag. After a crash before
+	// this write, the node asks for admission again.
 	return b.data.setIdentity(admission.Term)
 }
 
@@ -194,9 +194,9 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 	mismatch := ""        // describes a node with a different list of founding members
 	for _, reply := range replies {
 		switch {
-		// ErrDuplicateNode means that another process runs under this node's name. That is fatal if this node's data are rolled
-		// back, because they are then a copy of the other process's data. An empty node keeps waiting, as it may be meant to
-		// replace that process.
+		// ErrDuplicateNode means that another process runs under this node's name. The error is fatal if this node's data are
+		// rolled back, because the data are then a copy of the other process's data. An empty node keeps waiting, as it may be
+		// meant to replace that process.
 		case errors.Is(reply.Err, peerrpc.ErrDuplicateNode) && b.data.own.RolledBack:
 			return nil, false, b.data.DuplicateNodeError()
 		case errors.Is(reply.Err, peerrpc.ErrDuplicateNode):
@@ -272,12 +272,12 @@ func (b *startup) lostMajority(replies []PollResult) (names []string) {
 	return names
 }
 
-// bootstrap writes the first log entry, a configuration with the given servers as voters, if both log and state are empty. Unlike
-// raft.BootstrapCluster, it can be repeated after a crash between its steps.
+// bootstrap writes the first log entry, if both log and state are empty. The entry is a configuration with the given servers as
+// voters. Unlike raft.BootstrapCluster, bootstrap can be repeated after a crash between its steps.
 //
-// A node that bootstraps alone then jumps to a random, high term, in case it bootstraps twice. That happens if other nodes join
-// it, and it loses its data while they are down. Raft assumes that entries with the same index and term are equal, so the two
-// clusters must not share terms.
+// A node that bootstraps alone then jumps to a random, high term, in case it ever bootstraps a second cluster. That happens if
+// other nodes join it, and it loses its data while they are down. Raft assumes that entries with the same index and term are
+// equal, so the two clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.AppliedIndexAndTerm()
 	last, err := log.LastIndex()

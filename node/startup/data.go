@@ -33,8 +33,8 @@ type NodeStorage struct {
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 
-// OpenNodeStorage opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. The
-// callback is called with the cause if the log becomes unwritable.
+// OpenNodeStorage opens the Raft log that belongs to the state st. It returns an error if the data belong to another node. If the
+// log becomes unwritable, onFatalError is called with the cause.
 func OpenNodeStorage(cfg Config, st *state.Store, stateDir *fsm.Dir, onFatalError func(error)) (*NodeStorage, error) {
 	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, onFatalError)
 	if err != nil {

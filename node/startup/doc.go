@@ -9,5 +9,5 @@
 //	restore*.go                           how nodes start from a backup
 //	recover*.go                           how one node continues after the majority is lost
 //
-// Start reading at Prepare. node/cluster/DESIGN.md has the rules, and what goes wrong without them.
+// Start reading at PrepareNode. node/cluster/DESIGN.md has the rules, and what goes wrong without them.
 package startup

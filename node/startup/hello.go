@@ -29,7 +29,7 @@ type HelloReply struct {
 
 	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if the node was not restored from a backup
 
-	// Voters lists the voters known to the responding node. The caller needs them because its own settings may not name the
+	// Voters lists the voters known to the responding node. The caller needs them because the caller's settings may not name the
 	// leader. If HasRun is false, Voters lists the peers that the responding node has learned of from other nodes.
 	Voters []peerrpc.Peer `cbor:"5,keyasint,omitempty"`
 
@@ -38,7 +38,7 @@ type HelloReply struct {
 	Version           string `cbor:"8,keyasint,omitempty"` // the node's software version
 
 	// CallerHighWaterMark is the last entry that the caller is known to have applied. If the caller's data end before that entry,
-	// they were rolled back: replaced by an older copy.
+	// the data were rolled back to an older copy.
 	CallerHighWaterMark HighWaterMark `cbor:"9,keyasint"`
 
 	ProcessID          uint64 `cbor:"10,keyasint,omitempty"` // start time of the node's process, as in HelloRequest

@@ -119,7 +119,7 @@ func (d *NodeStorage) OwnHighWaterMark() HighWaterMark {
 func (d *NodeStorage) CoversHighWaterMark(known HighWaterMark) bool {
 	switch index, _ := d.State.AppliedIndexAndTerm(); {
 	case d.own.Generation != known.Generation:
-		return d.own.Generation > known.Generation // only data of an older generation were rolled back
+		return d.own.Generation > known.Generation // a newer generation is a fresh start; an older one is a rollback
 	case known.Index <= index:
 		return true
 	}

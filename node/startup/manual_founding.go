@@ -7,8 +7,9 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// This file makes nodes without data wait for an operator before they bootstrap a registry. The operator's request is not stored.
-// It is valid only while the command runs, so it cannot bootstrap the registry again after a later loss of all disks.
+// This file makes nodes without data wait for an operator before they bootstrap a registry. The operator's request is not stored,
+// and is valid only while the command runs. After a later loss of all disks, the old request therefore cannot trigger a second
+// bootstrap.
 
 const waitingForOperator = "an operator, because no node has data. If this registry has run before, stop its nodes and " +
 	"run dcann restore on each. Only if it is new, run dcann cluster found on one of them"

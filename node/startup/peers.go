@@ -82,7 +82,7 @@ func (o *Peers) connect() (err error) {
 
 func (o *Peers) members() raft.Configuration { return o.phase.Load().members() }
 
-// Call calls a method on the named node, and decodes the result into the last argument, which may be nil.
+// Call calls a method on the named node, and decodes the result into reply, which may be nil.
 func (o *Peers) Call(ctx context.Context, nodeName, method string, request, reply any) error {
 	if o.Links == nil {
 		return peerrpc.Unavailablef("node %s cannot be asked: this node is alone", nodeName)
@@ -102,8 +102,8 @@ func (o *Peers) Call(ctx context.Context, nodeName, method string, request, repl
 }
 
 // OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil
-// if that call got a response, or is older than outageTTL. The operator learns the cause of an outage through this method, so
-// callers of Call may ignore its error.
+// if that call got a response, or is older than outageTTL. This method is how the operator learns the cause of an outage, so code
+// that uses Call may ignore Call's error.
 func (o *Peers) OutageDuration(nodeName string) (time.Duration, error) { return o.outages.of(nodeName) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then

@@ -162,8 +162,8 @@ func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, sendHello H
 	return all
 }
 
-// fetchView builds a MembershipView from a peer's hello reply. If the peer has usable data, fetchView requests its cluster
-// overview. A peer serves the overview only to members, so success or rejection shows whether it regards this node as a member.
+// fetchView builds a MembershipView from a peer's hello reply. If the peer has usable data, fetchView requests the peer's cluster
+// overview. A peer serves the overview only to members, so the response shows whether the peer regards this node as a member.
 func (o *Peers) fetchView(ctx context.Context, answer PollResult) MembershipView {
 	view := MembershipView{Name: answer.Peer.Name, HasRun: answer.Err == nil && answer.Hello.HasRun && !answer.Hello.RolledBack}
 	if view.HasRun {

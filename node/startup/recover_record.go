@@ -20,12 +20,12 @@ var keyRecovered = []byte("dcann-recovered")
 
 // RecoveryRecord is what a node stores in Raft's stable store after Recover has made it the only member.
 //
-// The members that Recover dropped may be a majority of the old configuration. If they came back with their old data,
-// Raft would make this node follow them and discard the writes that it has acknowledged since. So this node ignores
-// their Raft messages until they have rejoined.
+// The members that Recover dropped may be a majority of the old configuration. If they came back with their old data, Raft would
+// make this node follow them and discard the writes that it has acknowledged since. So this node ignores their Raft messages
+// until they have rejoined.
 //
-// A node that joins after the recovery ignores the former members too. Their old configuration may list that node, and its
-// vote could then elect one of them. The joining node receives this record in the AdmitReply.
+// A node that joins after the recovery receives this record in the AdmitReply, and ignores the former members too. Their old
+// configuration may list the joining node, so its vote could otherwise elect one of them.
 type RecoveryRecord struct {
 	FormerMembers []string `cbor:"1,keyasint"`
 
@@ -87,9 +87,9 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 
 // storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if the argument is nil.
 //
-// An incomplete admission may have left an old record here. It is overwritten, because it may list former members that have
-// rejoined since, and this node would wrongly ignore them. The exception is an old record with a higher term. Then there was a
-// later recovery that the sender does not know of, so the sender is no longer a member.
+// An incomplete admission may have left an old record here. The old record is overwritten, because it may list former members
+// that have rejoined since, and this node would wrongly ignore them. The exception is an old record with a higher term. Such a
+// record shows a later recovery that the sender does not know of, which means that the sender is no longer a member.
 func (d *NodeStorage) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {

@@ -134,7 +134,7 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
-// createRestoredLog creates an empty Raft log that records the restore. The last argument comes from
+// createRestoredLog creates an empty Raft log that records the restore. The shared argument comes from
 // fsm.RestoringState.SharedPrefix.
 func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {

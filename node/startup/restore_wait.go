@@ -44,8 +44,8 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 }
 
 // highestTerm returns the highest term among the peers that were restored from the same backup. Each restore picks a random term,
-// but all nodes must start in the same one. In hashicorp/raft, a leader that sees a higher term steps down without adopting it.
-// So a distant voter with the highest term, whose votes always arrive too late, would depose every leader.
+// but all nodes must start in the same one. In hashicorp/raft, a leader that sees a higher term steps down without adopting that
+// term. If a distant voter had the highest term and its votes always arrived too late, it would depose every leader.
 func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {
@@ -62,7 +62,7 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult)
 	with = map[string][]byte{b.cfg.Name: local.RestoreID}
 
 	// This node may start if a running peer lists this node's restore ID, because that peer has already checked all members.
-	// Repeating the check could block forever: a member may have lost its data and its record since then.
+	// Repeating the check could block forever: a member may have lost its data and its restoreRecord since the peer's check.
 	for _, reply := range replies {
 		remote := reply.Hello.Restored
 		sameBackup := reply.Err == nil && reply.Hello.HasRun && local.sameBackup(remote)
@@ -102,8 +102,8 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult)
 	return with, nil, nil
 }
 
-// errRestoredAlone returns the error for a restored node that finds a running peer which was not restored with it. The first
-// argument names the peer.
+// errRestoredAlone returns the error for a restored node that finds a running peer from outside its restore. The first argument
+// names the peer.
 func errRestoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+

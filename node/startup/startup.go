@@ -46,7 +46,7 @@ type startup struct {
 	reportedWait   string // the last reason passed to cfg.OnWait
 }
 
-// PreparedNode is the result of Prepare: a node that may start Raft.
+// PreparedNode is the result of PrepareNode: a node that may start Raft.
 type PreparedNode struct {
 	Data  *NodeStorage
 	Peers *Peers
@@ -56,9 +56,9 @@ type PreparedNode struct {
 	MayParticipate bool
 }
 
-// PrepareNode gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one. Prepare
-// waits as long as that takes, and reports to cfg.OnWait what it is waiting for. Cancelling ctx ends the wait. The caller must
-// cancel nodeCtx when the node closes.
+// PrepareNode gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one.
+// PrepareNode waits as long as that takes, and reports to cfg.OnWait what it is waiting for. Cancelling ctx ends the wait. The
+// caller must cancel nodeCtx when the node closes.
 func PrepareNode(ctx, nodeCtx context.Context, cfg Config, data *NodeStorage) (PreparedNode, error) {
 	process := uint64(time.Now().UnixNano())
 	return newStartup(nodeCtx, cfg, data, process).run(ctx)

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// A founding member that is unreachable might receive a hello from an existing cluster, and then lose its data. So the wait
-// before the bootstrap must start over.
+// The wait before the bootstrap starts over if a founding member is unreachable. While it is unreachable, the member might
+// receive a hello from an existing cluster, and then lose its data.
 func TestUnreachableFounderResetsBootstrapTimer(t *testing.T) {
 	t.Parallel()
 	began := time.Now()

@@ -9,7 +9,8 @@ import (
 // This file decides which nodes are treated as members. Neither a certificate nor the settings prove membership: a removed node
 // keeps its certificate, and the settings still list it if it was a founding member.
 
-// IsPresumedMember reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft messages.
+// IsPresumedMember reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft
+// messages.
 func (o *Peers) IsPresumedMember(nodeName string) bool {
 	latest := o.members()
 	if nodeName == o.cfg.Name || IsMember(latest, nodeName) {
@@ -32,8 +33,8 @@ func (o *Peers) IsPresumedMember(nodeName string) bool {
 // TrustsHelloReply reports whether this node may act on a hello reply from the named node. Trust matters, because a reply can
 // name further voters, and can make this node stop.
 //
-// Until this node has caught up after a start, it trusts not only members but every node in its settings. Its data may be so old
-// that they name no current member.
+// Until this node has caught up after a start, it also trusts every node in its settings, because its data may be too old to name
+// any current member.
 func (o *Peers) TrustsHelloReply(fromNode string) bool {
 	return o.IsPresumedMember(fromNode) || !o.caughtUp.Load() && o.isConfigured(fromNode)
 }

@@ -113,8 +113,8 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	}
 }
 
-// proposeSealed applies a command in one Raft entry with a seal before it, after it, or both. It checks that a second seal in the
-// entry is rejected.
+// proposeSealed applies a Raft entry that holds a command and one or two seals: before the command, after it, or both. It checks
+// that a second seal in the entry is rejected.
 func (a *actor) proposeSealed(before, after bool, c Command) Result {
 	a.rt.Helper()
 	seal := SealProposal().Command()

@@ -328,8 +328,8 @@ func (a *applier) commit() error {
 	next.firstDue = a.w.firstDue
 	a.Store.visible.Store(&next)
 
-	// Bump the policy's version once more. A reader that ran after the first bump, but before the new state became visible, has
-	// tagged its response with the new version although it saw the old policy.
+	// Bump the policy's version once more. A reader may have run after the first bump, but before the new state became visible.
+	// Such a reader saw the old policy, but tagged its response with the new version.
 	if policies {
 		a.versions.bump(policySlot)
 	}

@@ -48,7 +48,7 @@ func TestNewPassportCanBeReadBack(t *testing.T) {
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, rec, d)
 	first := fx.mustApply(p, op)
 
-	// Log positions 0 to 3 hold the policy, the provider's create, its "pending" status and its accreditation.
+	// Log positions 0 to 3 hold the policy, and the provider's create operation, "pending" status and accreditation.
 	switch {
 	case first.ID != op.ID:
 		t.Errorf("result of the create: ID = %v, want %v", first.ID, op.ID)
@@ -139,7 +139,7 @@ func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 		t.Errorf("result of the acceptance: ID = %v, want %v", r.ID, p.id)
 	}
 
-	// IsCurrent reports whether a cached view may still be served.
+	// IsStampCurrent reports whether a cached view may still be served.
 	if fx.store.IsStampCurrent(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}

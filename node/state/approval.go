@@ -100,7 +100,8 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 	in := trial.inputs()
 	in.proposing = true
 
-	// Validate the status against the state after the update. If the update is a duplicate, that is the current state.
+	// Validate the status against the state after the update. If the update is a duplicate, the current state already includes
+	// it.
 	out, err := validateOperation(in, a.update)
 	if _, err := trial.applyOutcome(out, err); err != nil {
 		return nil, nil, err

@@ -74,9 +74,8 @@ type importedStrand struct {
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// checkAllowed checks that the passport may arrive with this move. Besides the error, it returns three values: the record left
-// from an earlier stay in this registry (or nil), the staging progress, and, if this arrival is already complete, its original
-// result.
+// checkAllowed checks that the passport may arrive with this move. rec is the record left from an earlier stay in this registry,
+// or nil. away holds the staging progress. If this arrival is already complete, known is its original result.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -84,7 +83,7 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	}
 
 	switch {
-	case rec == nil && c.ID.Country() == in.policy.Country: // a later create would collide with the staged rows
+	case rec == nil && c.ID.Country() == in.policy.Country: // a later create operation would collide with the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
 	case rec == nil: // the passport has never been in this registry
@@ -214,7 +213,7 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
-	// The bundle lists the proofs of the earlier moves' closings. For the current move, build that proof from the bundle's own
+	// The bundle lists the proofs that closed the earlier moves. Build the current move's closing proof from the bundle's own
 	// proofs.
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
@@ -254,8 +253,8 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 // strandsToImport returns the proved strands in the order of the record, each with its provider's last statement.
 //
 // A statement is left out in two cases:
-//   - It is dated in the future. Only a statement with a later date can replace it, so the provider could not change it until
-//     then.
+//   - It is dated in the future. Only a statement with a later date can replace it, so the provider could not change it before
+//     that date.
 //   - Its provider is registered here, and the statement is not valid under the provider's keys. Importing it would make this
 //     registry serve the provider's endpoints for the strand.
 func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand) (all []importedStrand, _ error) {
@@ -362,15 +361,14 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	return a.arrive(of, c.Last, parsed)
 }
 
-// stage writes the rows of one history item. They may overwrite rows from an earlier time that the passport spent in this
-// registry.
+// stage writes the rows of one history item. They may overwrite rows from the passport's earlier stay in this registry.
 func (a *applier) stage(of ref, p historyItem) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
 
-	// If this operation already has a row from before the passport left, remove the salt from that row's log entry now. Once the
-	// row is overwritten, an erasure could not find the entry.
+	// This operation may already have a row from before the passport left. If so, remove the salt from that row's log entry now,
+	// because an erasure could not find the entry once the row is overwritten.
 	old := operationRow{Position: carriedPosition}
 	if _, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) }); err != nil {
 		return err

@@ -142,7 +142,7 @@ func (e *UnknownVersionError) Error() string {
 // have applied the command, and rejecting it here would fork the state.
 type UnreadableCommandError struct {
 	What   CommandType
-	Why    string // the parser's message; wrapping the error would make this look like a rejected command
+	Why    string // the parser's message, as text: a wrapped error would look like a rejection
 	Intact bool   // the object's signature is valid, so it was not damaged
 }
 

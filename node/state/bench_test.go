@@ -139,18 +139,18 @@ func benchRows(b *testing.B, def int) int {
 	return testkit.BenchmarkProblemSize(def, 1000)
 }
 
-// BenchmarkApplyCreates measures creates in a nearly empty store on disk, without seals.
+// BenchmarkApplyCreates measures create operations in a nearly empty store on disk, without seals.
 func BenchmarkApplyCreates(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)
 	defer s.Close()
 	fx := fixtureOn(b, s)
-	fx.fill(1, 1, 1) // for the providers that the creates refer to
+	fx.fill(1, 1, 1) // adds the providers that the create operations refer to
 	fx.benchCreates(b, 2, false)
 }
 
-// BenchmarkApplySealedCreates applies creates to a populated state, with a seal after every 1,024 creates. The sub-benchmark
-// "open" makes no seals, for comparison.
+// BenchmarkApplySealedCreates applies create operations to a populated state, with a seal after every 1,024 of them. The
+// sub-benchmark "open" makes no seals, for comparison.
 func BenchmarkApplySealedCreates(b *testing.B) {
 	for _, c := range []struct {
 		name  string
@@ -176,7 +176,7 @@ func BenchmarkApplySealedCreates(b *testing.B) {
 	}
 }
 
-// benchCreates applies b.N creates as a follower does, with 256 creates per Raft entry and 4 entries per call.
+// benchCreates applies b.N create operations as a follower does, with 256 per Raft entry and 4 entries per call.
 func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
 	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()},
 		signed: true}
@@ -315,7 +315,7 @@ func BenchmarkRecord(b *testing.B) {
 	})
 }
 
-// BenchmarkCheckCreate measures the check that a leader makes before it proposes a create.
+// BenchmarkCheckCreate measures the check that a leader makes before it proposes a create operation.
 func BenchmarkCheckCreate(b *testing.B) {
 	fx := fixtureOn(b, openMem(b, vfs.NewMem()))
 	p := newPerson(b)

@@ -167,7 +167,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	switch {
 	case err != nil:
 		return err
-	case opening.Count == 0 && q.From == 0: // the map proves absence, if the record belongs to this country
+	case opening.Count == 0 && q.From == 0: // if the record belongs to this country, the map proves its absence
 		return checkIssuedIn(id, p.country)
 	case opening.Count == 0:
 		if err := checkIssuedIn(id, p.country); err != nil {
@@ -228,8 +228,8 @@ func unknownEntries(parameter string, from, count uint64) error {
 			"retry with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
-// version selects the operation op as the version that the bundle shows, and returns its seq. It returns a NotFound error unless
-// op is published.
+// version makes the bundle show the record as of the operation op, and returns that operation's seq. It returns a NotFound error
+// unless op is published.
 func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	seq, found, err := findOperation(p, rec, op)
 	if found && err == nil {

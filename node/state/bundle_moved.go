@@ -80,7 +80,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 }
 
 // steps adds one page of a moved passport's history steps. The argument "from" is the number of steps to skip, and "count" is the
-// number of the last step to add.
+// total number of steps, including the skipped ones.
 func (p *prover) steps(rec *record, from, count uint64) error {
 	p.bundle.Record.From = from
 	var n uint64

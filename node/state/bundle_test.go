@@ -294,7 +294,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 	timeline := fx.mustSucceed(fx.submit(TimelineProposal(fx.store.NextLogPosition(), fx.index), nil, nil)).Seq
 	fx.wantRefused(registry.Conflict, fx.propose(late)[0].Err)
 
-	for range 2 { // the second time after reloading from disk
+	for range 2 { // the second iteration runs after a reload from disk
 		_, due := fx.store.Log().UnpublishedCheckpoint("registry.example")
 		if log := fx.store.Log(); due || log.CurrentPublication() != nil || !slices.Equal(log.EarlierTimelineCheckpoints(), []string{old.Note}) {
 			t.Fatalf("due %v, published %v, former %q, want only the old checkpoint, as a former one",
@@ -367,7 +367,7 @@ func TestLongHistoriesArePaginated(t *testing.T) {
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 2})
 
 	// A query is rejected if it starts between the two leaves of one operation, or beyond the end of the history.
-	for _, q := range []proof.Query{{From: 1}, {From: 10_000}, {PolicyFrom: 2}} { // the create has two leaves
+	for _, q := range []proof.Query{{From: 1}, {From: 10_000}, {PolicyFrom: 2}} { // the create operation has two leaves
 		_, err := fx.bundle(vault.id, q)
 		fx.wantRefused(registry.Conflict, err)
 	}

@@ -5,10 +5,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// SizeNeededForBundle returns the size that the published log must reach before Bundle reflects every write that this node has
-// applied. It considers only the entries that the bundle depends on: those of the policy, of the record, and of each shown
-// strand's acceptance and local provider. A private strand is considered only if q discloses it. If it were always considered,
-// the wait for publication would reveal that the strand has changed.
+// SizeNeededForBundle returns the size that the published log must reach before BuildBundle reflects every write that this node
+// has applied. It considers only the entries that the bundle depends on: those of the policy, of the record, and of each shown
+// strand's acceptance and local provider. A private strand is considered only if q discloses it. Otherwise the wait for
+// publication would reveal that the strand has changed.
 func (l Log) SizeNeededForBundle(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
@@ -75,8 +75,8 @@ func lastAcceptancePosition(r reader, rec *record, digest registry.Digest) (uint
 	return row.Position, err
 }
 
-// publicProviders returns the providers of a record's public strands. If the last argument is true, it includes the strands of
-// earlier record versions.
+// publicProviders returns the providers of a record's public strands. If past is true, it includes the strands of earlier record
+// versions.
 func publicProviders(r committed, rec *record, past bool) (map[registry.ID]bool, error) {
 	providers := map[registry.ID]bool{}
 	if past {

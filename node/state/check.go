@@ -25,9 +25,9 @@ func (cur *visibleState) times(clock registry.Millis) checkTimes {
 // withIndex adds the applied index and the timeline number to the result of a duplicate. It does nothing if err is set or the
 // result is nil.
 //
-// The index must be at least as new as the rows in which the duplicate was found. The receiver, cur, may be older than those
-// rows, so the index is read from the database. The timeline number can come from cur, because a leader begins a new timeline
-// before it accepts any write.
+// The index must be at least as new as the rows in which the duplicate was found. The state in cur may be older than those rows,
+// so the index is read from the database. The timeline number can come from cur, because a leader begins a new timeline before it
+// accepts any write.
 func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
 		return nil, err

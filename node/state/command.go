@@ -16,7 +16,7 @@ import (
 type commandSpec struct {
 	command        CommandType
 	name           string // what the command carries, for error messages
-	clusterVersion uint32 // the lowest cluster version that allows the command; at a lower one, the command stops the node
+	clusterVersion uint32 // the lowest cluster version that allows the command; below it, the command stops the node
 	apply          func(*applier, *Command) (Result, error)
 
 	// The remaining fields are set only for commands that carry a signed object.

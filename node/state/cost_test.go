@@ -42,8 +42,8 @@ func TestCostOfBundleInStoreCalls(t *testing.T) {
 	}
 }
 
-// The leader checks, encodes and applies each parsed create. Allocations are counted for the whole process, so the test is not
-// parallel. The race detector adds allocations of its own.
+// The leader checks, encodes and applies each parsed create operation. Allocations are counted for the whole process, so the test
+// is not parallel. The race detector adds allocations of its own.
 func TestCostOfCreateInStore(t *testing.T) {
 	const creates = 100
 	fx := newFixture(t)

@@ -36,9 +36,9 @@ func (s *Store) RecordCounts() RecordCounts {
 	return counts
 }
 
-// UpdateRecordCounts performs one step of counting records, which takes a few milliseconds. Call it again soon while the first result
-// is true, and otherwise periodically. It reads nothing unless an organisation has changed, or the initial count is unfinished.
-// After an error, the next call repeats the step. The store must not be read-only.
+// UpdateRecordCounts performs one step of counting records, which takes a few milliseconds. While it returns true, call it again
+// soon. After that, call it periodically. It reads nothing unless an organisation has changed, or the initial count is
+// unfinished. After an error, the next call repeats the step. The store must not be read-only.
 func (s *Store) UpdateRecordCounts() (more bool, err error) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
@@ -77,7 +77,7 @@ func classOf(value []byte) recordClass {
 	}
 	codes, ok := bytes.CutPrefix(value[1:], []byte(heads))
 	if !ok || len(codes) < 2 || int(codes[0]) >= len(kindCodes) || int(codes[1]) >= len(statusCodes) {
-		return recordClass{} // a lookup of the record reports the damage
+		return recordClass{} // the damage is reported when the record is looked up
 	}
 	return recordClass{kind: codes[0], status: codes[1]}
 }

@@ -124,7 +124,7 @@ func (c *organisationCounter) count(r reader, of ref) error {
 		return err
 	}
 
-	status := strings.Clone(string(org.OrgStatus.Effective)) // the decoded string would keep its whole row in memory
+	status := strings.Clone(string(org.OrgStatus.Effective)) // clone, because the decoded string would keep its whole row in memory
 	if org.lineage.Status != registry.Active {
 		status = string(registry.Deactivated)
 	}

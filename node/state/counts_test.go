@@ -135,7 +135,7 @@ func TestPendingApplicationsAreCounted(t *testing.T) {
 
 	expect(0, 0)
 
-	// A new organisation is an application until it is accredited or deactivated.
+	// A new organisation counts as an application until it is accredited or deactivated.
 	first := fx.createOrganisation("First")
 	applied := fx.now
 	expect(1, applied)

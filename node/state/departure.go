@@ -24,8 +24,8 @@ import (
 // keptAfterArrival is how long the source keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is the stored data of one move. A proof of the move needs the salts and texts in this row, because the log leaves of
-// the closing and the arrival contain only salted hashes. At the source, only MovedSalt is set.
+// moveRow is the stored data of one move. A proof of the move needs the salts and texts in this row, because the log has only
+// salted hashes of the closing and the arrival. At the source, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
@@ -107,8 +107,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	return nil
 }
 
-// closeIfFinal runs the task that a transfer has scheduled: it closes the passport. It does nothing if the transfer was undone,
-// and reschedules the task if the recovery window has grown. The first argument is the task's key.
+// closeIfFinal closes a passport. It runs as a task that a transfer has scheduled, and due is the task's key. It does nothing if
+// the transfer was undone, and reschedules the task if the recovery window has grown.
 func (a *applier) closeIfFinal(due []byte, of ref) error {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {
@@ -229,9 +229,9 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway runs the scheduled purge of a passport that does not reside here. The first argument is the task's key. purgeAway
-// removes at most "budget" rows, and returns the budget used. It keeps the spaceStrand rows, which count each provider's
-// statements about the passport, because the log continues these counts if the passport returns.
+// purgeAway runs the scheduled purge of a passport that does not reside here. due is the task's key. purgeAway removes at most
+// "budget" rows, and returns the budget used. It keeps the spaceStrand rows, which count each provider's statements about the
+// passport. The log continues these counts if the passport returns.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

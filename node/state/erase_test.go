@@ -188,7 +188,7 @@ func TestLongHistoryIsErasedInBoundedSteps(t *testing.T) {
 }
 
 // After CompactErased, no file of the store holds a disclosure, salt or operation that was erased or dropped. The test searches
-// both for wire forms and for SSTable rows. A snapshot that was open during the erasure must make no difference.
+// both the files' bytes and the decoded SSTable rows. A snapshot that was open during the erasure must make no difference.
 func TestErasureScrubWipesErasedDataFromDisk(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
@@ -352,7 +352,7 @@ func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 	return files
 }
 
-// tableRows writes every value of an sstable to out, and each disclosure in them as base64url.
+// tableRows writes every value of an SSTable to out. It also writes each disclosure in those values as base64url.
 func tableRows(t *testing.T, out io.Writer, table []byte) {
 	t.Helper()
 	readable, err := sstable.NewSimpleReadable(vfs.NewMemFile(table))

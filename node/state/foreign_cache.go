@@ -50,8 +50,8 @@ func (c *provedProviders) get(id registry.ID, trust *proof.Trust, now registry.M
 	return nil
 }
 
-// keepNewest caches p and returns it. If the cache already has a later proof from the same log, it returns that proof instead.
-// This keeps an older bundle from reinstating an outdated key or status.
+// keepNewest caches p and returns it. If the cache already has a later proof from the same log, keepNewest returns that proof
+// instead, so that an older bundle cannot reinstate an outdated key or status.
 func (c *provedProviders) keepNewest(id registry.ID, now registry.Millis, p *provedProvider) *provedProvider {
 	c.mu.Lock()
 	defer c.mu.Unlock()

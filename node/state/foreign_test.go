@@ -13,15 +13,15 @@ import (
 )
 
 // A provider in country xb can accept and withdraw a strand of a passport in xa, if it attaches a bundle that proves the
-// provider's record. acceptFrom attaches that bundle. Its last argument is true to accept and false to withdraw.
+// provider's record. acceptFrom attaches that bundle. The last argument of acceptFrom is true to accept and false to withdraw.
 func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
 
-	// wantWithheld checks why registry xa withholds the strand's endpoint. The passport's view and its proof must both give this
-	// reason.
+	// wantWithheld checks why registry xa withholds the strand's endpoint. The passport's view and its proof must both give the
+	// expected reason.
 	wantWithheld := func(want registry.Withheld) {
 		t.Helper()
 		node := n.xa.record(alice.id).Strands[0]

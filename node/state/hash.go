@@ -10,9 +10,9 @@ import (
 // This file computes the state hash, which nodes compare to detect that their states have diverged. It combines two
 // hashes: the content hash covers the current rows, and the chain is a running hash over all writes in their order.
 
-// contentHash is the sum modulo 2^256 of rowHash over all replicated rows, least significant word first. A sum does not
-// depend on order. So a scan of the rows can recompute it, and a write updates it by subtracting the old row's hash
-// and adding the new one.
+// contentHash is the sum modulo 2^256 of rowHash over all replicated rows, least significant word first. A sum does not depend on
+// order, so a scan of the rows can recompute it. A write updates the sum by subtracting the old row's hash and adding the new
+// row's hash.
 type contentHash [4]uint64
 
 func (c *contentHash) add(h [32]byte) {

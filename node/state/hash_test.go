@@ -54,7 +54,7 @@ func TestEachAppliedEntryHasStateHash(t *testing.T) {
 			hash, ok := s.StateHashAt(index)
 			expected, wantOK := want[index]
 			switch {
-			case index < first: // the test recorded no hash for it
+			case index < first: // the test recorded no hash for this index
 			case ok != wantOK:
 				t.Errorf("HashAt(%d): found = %t, want %t", index, ok, wantOK)
 			case hash != expected:
@@ -148,7 +148,8 @@ func TestStateHashIsAvailableOnceEntryIsApplied(t *testing.T) {
 	readers.Wait()
 }
 
-// Result.Index is normally the Raft index of the command's entry. If Check finds a duplicate, it is the store's applied index.
+// Result.Index is normally the Raft index of the command's entry. If Check finds a duplicate, Result.Index is the store's applied
+// index.
 func TestResultIncludesRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -111,8 +111,8 @@ func (p *player) step(st historyStep) (Result, error) {
 	return p.submit(st.Time, c, known, err)
 }
 
-// TestSampleHistoriesProduceExpectedResults submits the test histories of package registry to a store, at each cluster version. Each step must produce the
-// result that the history file expects.
+// TestSampleHistoriesProduceExpectedResults submits the test histories of package registry to a store, at each cluster version.
+// Each step must produce the result that the history file expects.
 func TestSampleHistoriesProduceExpectedResults(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 8) // at earlier cluster versions, only every eighth history

@@ -9,9 +9,9 @@ import (
 )
 
 // This file decides whether a stored acceptance is still valid. An acceptance is a provider's signed statement that it stores a
-// strand, a part of a passport's data. It becomes invalid if the provider later reports the signing key as stolen, or undoes the
-// operation that added the key. The check needs the provider's keyring: all keys that it has ever had, each with its validity
-// period.
+// strand, a part of a passport's data. An acceptance becomes invalid if the provider later reports the signing key as stolen, or
+// undoes the operation that added the key. The check needs the provider's keyring: all keys that the provider has ever had, each
+// with its validity period.
 
 // providerKeys is the key history of a cached organisation. It is loaded on first use, as searches do not need it.
 type providerKeys struct {
@@ -20,8 +20,8 @@ type providerKeys struct {
 	ring registry.Keyring
 
 	// recheckUntil lets most signature checks be skipped: only statements that were stored up to this time must be rechecked
-	// against the keyring. It is 0 if the provider never had a key stolen or an operation undone. Otherwise it is the time of the
-	// provider's newest operation, because a later statement was already checked against the current keys.
+	// against the keyring. It is 0 if the provider never had a key stolen or an operation undone. If the provider had either, it
+	// is the time of the provider's newest operation. A later statement was already checked against the current keys.
 	recheckUntil registry.Millis
 }
 
@@ -121,8 +121,8 @@ func lastStatementIsValid(r reader, here registry.Country, passport *record, str
 }
 
 // validAfterImport reports whether a local provider's statement may be imported with a passport that moves here. The signing key
-// must be valid at two times: when the old registry stored the statement (the "logged" argument), and now, when this registry
-// writes its own entry.
+// must be valid both when the old registry stored the statement (the "logged" argument) and now, when this registry writes its
+// own entry.
 func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
 	rec, err := loadRecord(in, a.Iss)
 	if err != nil {

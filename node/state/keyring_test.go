@@ -38,9 +38,8 @@ func (fx *fixture) replaceKey(o *org) {
 	fx.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
-// wantAccepted checks whether a resolver shows p's only strand as accepted. Each fixture argument is the registry of the argument
-// that follows it: the passport p, and the provider o. If both are in the same registry, wantAccepted also checks the node's view
-// and proof.
+// wantAccepted checks whether a resolver shows p's only strand as accepted. fx is the registry of the passport p, and home is the
+// registry of the provider o. If they are the same registry, wantAccepted also checks the node's view and proof.
 func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture, o *org) {
 	n.t.Helper()
 	r := n.newResolver()
@@ -176,8 +175,8 @@ func TestAcceptanceIsVoidIfKeyIsStolenOrDropped(t *testing.T) {
 	}
 }
 
-// Acceptances stay valid through any number of normal rotations. Four customers join, in rounds 0, 33, 66 and 99.
-// The clock is simulated, so that verifying this long history on a slow machine does not count against the resolver's timeout.
+// Acceptances stay valid through any number of normal rotations. Four customers join, in rounds 0, 33, 66 and 99. The clock is
+// simulated, so that a slow machine cannot hit the resolver's timeout while it verifies this long history.
 func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, acceptDuringHundredKeyRotations)

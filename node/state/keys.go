@@ -100,8 +100,8 @@ func statementKey(name registry.OpID) []byte {
 	return append([]byte{spaceStatement}, d[:]...)
 }
 
-// The kinds of task in spaceDue. A task runs once the time in its key has passed. The clock is registry time: the leader's
-// clock as recorded in each Raft entry, so that all nodes run the task at the same entry.
+// The kinds of task in spaceDue. A task runs once the time in its key has passed. The clock is registry time, which is the
+// leader's clock as recorded in each Raft entry. All nodes therefore run the task at the same entry.
 const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
 	purgeErased    = 2 // remove the rows of an erased record; its time is 0, so it is due at once

@@ -90,8 +90,8 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 }
 
 // unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. If the cluster
-// version was raised before BackfillMerkleTrees had finished, the method first adds the backlog to the trees in chunks, which can take
-// minutes.
+// version was raised before BackfillMerkleTrees had finished, unsealed first adds the backlog to the trees in chunks, which can
+// take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
@@ -180,8 +180,8 @@ func (s *Store) extendTrees(t *trees.Trees, end uint64, batch *pebble.Batch) (*t
 	return &next, err
 }
 
-// commitTrees commits the batch, and replaces the visible trees (the first argument) by the extended ones (the second). It does
-// nothing if the cluster version has risen meanwhile and a seal has changed the trees.
+// commitTrees commits the batch, and replaces the visible trees ("from") by the extended ones ("to"). It does nothing if the
+// cluster version has risen meanwhile and a seal has changed the trees.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
@@ -202,8 +202,8 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 // LogSize returns the number of log entries that have been added to the log's Merkle tree.
 func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
-// EntriesLeftToBackfill returns how many log entries BackfillMerkleTrees still has to add to the Merkle trees. From VersionWithLog on it
-// returns 0, because the next seal adds them.
+// EntriesLeftToBackfill returns how many log entries BackfillMerkleTrees still has to add to the Merkle trees. At VersionWithLog
+// and above it returns 0, because the next seal adds the entries.
 func (s *Store) EntriesLeftToBackfill() uint64 {
 	cur := s.visible.Load()
 	if cur.counters.ClusterVersion >= VersionWithLog {

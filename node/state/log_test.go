@@ -353,7 +353,8 @@ func TestVerifyContentDetectsCorruptLogOrMap(t *testing.T) {
 		{'H', []int{0, 7, 8, 39}, "the log"},
 		{'H', []int{40, 71}, "Merkle map"},
 		{'L', []int{0, 31}, "the log"},
-		// Bytes 0 to 7 of a map row are skipped. They hold the log size from which the row is valid, and lowering it is harmless.
+		// Bytes 0 to 7 of a map row are skipped. They hold the log size from which the row is valid, and lowering that size is
+		// harmless.
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	}
@@ -509,8 +510,8 @@ func TestLogBeginsWithCurrentPolicyAfterUpgrade(t *testing.T) {
 	}
 }
 
-// BackfillMerkleTrees may start from a view of the state that a concurrent seal has since replaced. It must not report the changed rows
-// as corruption.
+// BackfillMerkleTrees may start from a view of the state that a concurrent seal has since replaced. The backfill must not report
+// the changed rows as corruption.
 func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
@@ -534,7 +535,7 @@ func TestTimelineNumbersAreUniqueEvenIfClockIsBehind(t *testing.T) {
 	for i := range epochs {
 		fx := newFixture(t)
 		fx.now = fx.now - window + registry.Millis(i)
-		fx.index += uint64(i) // gives each restore a different seed, which is derived from the index
+		fx.index += uint64(i) // each restore gets a different seed, because the seed depends on the index
 		epochs[i] = fx.mustSucceed(fx.submit(TimelineProposal(0, 1), nil, nil)).Seq
 	}
 

@@ -77,7 +77,7 @@ type objectRef struct {
 //	32     subject, or a seal's map root; only without flagOrganisation
 //	34+8   ref and seq of the signed object; only with flagOrganisation
 type logEntryRow struct {
-	entry  LogEntry   // ID and Object are empty here, and so is Subject if the next field is set
+	entry  LogEntry   // ID and Object are empty here, and so is Subject if the "object" field is set
 	object *objectRef // set for an organisation or a policy
 }
 

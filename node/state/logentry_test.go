@@ -32,8 +32,8 @@ func TestLogEntriesHaveValidCommitmentsAndLeaves(t *testing.T) {
 	fx.mustUpdate(p, firstKey, p.record(d.Digest))
 	fx.mustAccept(o, p.id, d.Digest)
 
-	// The entries are the policy (0), the provider's create, "pending" and "active" (1 to 3), the passport's create and
-	// update (4 and 5), and the acceptance (6).
+	// The entries are the policy (0), the provider's create operation and its "pending" and "active" statuses (1 to 3), the
+	// passport's create and update operations (4 and 5), and the acceptance (6).
 	entries, err := fx.store.LogEntries(0, 100)
 	must(t, err)
 	switch {
@@ -48,7 +48,7 @@ func TestLogEntriesHaveValidCommitmentsAndLeaves(t *testing.T) {
 			t.Errorf("entry %d has position %d", i, e.Position)
 		}
 
-		// Entries 1 and 2 both come from the provider's create.
+		// Entries 1 and 2 both come from the provider's create operation.
 		if i > 0 && i != 2 && e.Time <= entries[i-1].Time {
 			t.Errorf("entry %d has time %d, want more than %d", i, e.Time, entries[i-1].Time)
 		}
@@ -156,7 +156,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 	o := fx.createProvider("Vault")
 	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
 
-	// Four operations, a minute apart: a create, an update, a deactivation, and a recovery that undoes the last two.
+	// Four operations, a minute apart: a create operation, an update, a deactivation, and a recovery that undoes the last two.
 	p := fx.createPassport(one)
 	created := p.last
 	fx.now += minuteMillis
@@ -269,7 +269,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 		t.Errorf("1 ms before the deactivation: got version %s, want %s", v.Version, update.Name)
 	}
 
-	// There is no version before the create, and none for an operation of another record.
+	// There is no version before the create operation, and none for an operation of another record.
 	_, err = fx.store.RecordAtTime(p.id, start-1)
 	fx.wantRefused(registry.NotFound, err)
 	_, err = fx.store.RecordAtVersion(p.id, o.head)

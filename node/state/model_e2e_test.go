@@ -10,7 +10,7 @@ import (
 
 // This file has the exhaustive versions of tests that check only a sample under a plain "go test".
 
-// This runs the two property tests with 60 random histories each.
+// The two property tests also pass with 60 random histories each.
 func TestStateIsCorrectAfterManyRandomHistories(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)

@@ -120,7 +120,7 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 }
 
 // retainDisclosures applies the retention rule: the registry keeps the disclosures of the current record, and of every earlier
-// record that a recover could still restore.
+// record that a recovery could still restore.
 func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	for d := range r.disclosed {
 		if r.expired(d, m.last) {
@@ -154,14 +154,14 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	}
 }
 
-// canUndo reports whether the operations in stack can be undone. That requires a key, in the record before those operations, that
-// outranks every key that signed one of them.
+// canUndo reports whether the operations in stack can be undone. They can if the preceding record has a key that outranks all of
+// their signing keys.
 func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) bool {
 	base := r.record(stack[0].Base)
 	return !slices.ContainsFunc(stack, func(s registry.EffectiveOperation) bool { return base.Rank(s.Signer) == 0 })
 }
 
-// expired reports whether the retention of disclosure d has ended, because no recover can restore it any more.
+// expired reports whether the retention of disclosure d has ended, because no recovery can restore it any more.
 func (r *modelRecord) expired(d registry.Digest, now registry.Millis) bool {
 	until, kept := r.until[d]
 	return kept && until < now

@@ -86,8 +86,8 @@ func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	return from.submitAllPages(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
 
-// wantHome checks that the registry home serves the passport, and that all other registries return Misdirected. Pass nil for home
-// while the passport is between countries.
+// wantHome checks that the registry "home" serves the passport, and that all other registries return Misdirected. Pass nil for
+// home while the passport is between countries.
 func (n *network) wantHome(p *person, home *fixture) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -486,7 +486,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 }
 
 // A verifier checks each move in a history. Alice's and Bob's passports have both moved from xa to xb, and xb has closed them for
-// a move to xc. Entries 0 to 3 of each history are the create, the transfer, the closing and the arrival.
+// a move to xc. Entries 0 to 3 of each history are the create operation, the transfer, the closing and the arrival.
 func TestVerifyRefusesForgedMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, bob := n.xa.createPassport(), n.xa.createPassport()

@@ -78,9 +78,9 @@ func indexForms(clusterVersion uint32, name string) []string {
 	return slices.Compact([]string{names.FoldForSearch(name), foldName(name)}) // a name keeps its old form until the refold task migrates it
 }
 
-// refold is the scheduled task that migrates the name index to names.FoldForSearch. The first argument is the task's key. One Raft entry
-// may do only limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again
-// if more remain, and returns how much of the budget it used.
+// refold is the scheduled task that migrates the name index to names.FoldForSearch. due is the task's key. One Raft entry may do
+// only limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again if more
+// remain, and returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)
@@ -121,9 +121,9 @@ func (a *applier) refoldFrom(r ref) error {
 	return a.schedule(0, refoldNames, r) // time 0 is always due
 }
 
-// foldName folds names at cluster versions 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in
-// European names. It does not use unicode.ToLower, because the results are keys of the replicated state: two
-// releases with different Unicode tables would fork it.
+// foldName folds names at cluster versions 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in European
+// names. It does not use unicode.ToLower, because the results are keys of the replicated state. Two releases with different
+// Unicode tables would fork the state.
 func foldName(name string) string { return strings.Map(foldRune, name) }
 
 // foldRune maps an upper-case letter to lower case.

@@ -88,7 +88,7 @@ func TestDeceptiveNamesAreRefusedFromClusterVersion3(t *testing.T) {
 	_, err = fx.submitOp(fx.signOp(&old.person, registry.Update, firstKey, noUndo, old.orgRecord()))
 	fx.wantRefused(registry.Invalid, err)
 
-	// A recover may bring the old name back.
+	// A recovery may bring the old name back.
 	fx.mustRecover(&old.person, firstKey, old.head, old.orgRecord())
 	fx.checkIntegrity()
 }

@@ -60,7 +60,7 @@ func foundNetwork(t *testing.T) *network {
 
 func (n *network) all() []*fixture { return []*fixture{n.xa, n.xb, n.xc} }
 
-// setZone sets the root zone's trust file to lines, followed by the current log key of each country.
+// setZone sets the root zone's trust file to the given lines, followed by the current log key of each country.
 func (n *network) setZone(lines string) {
 	for _, fx := range n.all() {
 		lines += "log " + fx.store.Log().CurrentPublication().Key + "\n"
@@ -119,7 +119,7 @@ func (fx *fixture) publishBundle(id registry.ID, q proof.Query) (b *proof.Bundle
 	return b, text
 }
 
-// prove publishes the log, and verifies a record's bundle. The argument known lists the disclosures of the private strands to
+// prove publishes the log, and verifies a record's bundle. The argument "known" lists the disclosures of the private strands to
 // include.
 func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosure) *proof.Answer {
 	n.t.Helper()

@@ -95,7 +95,8 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 }
 
 // storeOperation writes an operation to a row of its own, and adds an index row from the operation's name (its hash) to its seq.
-// It may use addRow, which requires new keys, because each operation has a higher seq than the last and is stored here only once.
+// It uses addRow, which requires new keys. The keys are new because each operation has a higher seq than the last, and is stored
+// here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
@@ -195,7 +196,8 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 	}
 
 	if accepted.Time < rec.lineage.LastMove().Arrived {
-		// The passport has been abroad since this acceptance, and the provider may have withdrawn it there. Keep only the count.
+		// The passport has been abroad since this acceptance, and the provider may have withdrawn the acceptance there. Keep only
+		// the count.
 		accepted = &acceptedRow{Count: accepted.Count}
 	}
 	s.Accepted = accepted

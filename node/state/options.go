@@ -99,7 +99,7 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
 		MemTableStopWritesThreshold: memTables,
-		DisableWAL:                  true, // the Raft log replaces it
+		DisableWAL:                  true, // the Raft log replaces Pebble's write-ahead log
 		ReadOnly:                    o.ReadOnly,
 		ErrorIfNotExists:            o.ReadOnly,
 		FormatMajorVersion:          pebble.FormatTableFormatV6,

@@ -29,7 +29,7 @@ type OrganisationQuery struct {
 	Domain, LEI string // must match exactly
 	Status      registry.OrgStatus
 	ByName      bool   // sort by name even if Name is empty
-	After       string // cursor: the result "next" of the previous call
+	After       string // the nextCursor that the previous call returned
 	Limit       int    // at most MaxOrganisationPageSize; 0 is DefaultOrganisationPageSize
 
 	fold func(string) string // normalises case and accents as the index does
@@ -44,12 +44,11 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
-// SearchOrganisations returns one page of the organisations that match q. They are normally sorted by the digests in their identifiers.
-// They are sorted by name if q sets Name or ByName, unless it also sets LEI or Domain.
+// SearchOrganisations returns one page of the organisations that match q. They are sorted by name if q sets Name or ByName, and
+// sets neither LEI nor Domain. Otherwise they are sorted by the digests in their identifiers.
 //
-// Pass nextCursor as q.After in the following call. It is empty on the last page. Other pages may be
-// shorter than q.Limit too, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a
-// bad q.After.
+// Pass nextCursor as q.After in the following call. nextCursor is empty on the last page. Any page may be shorter than q.Limit,
+// because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a bad q.After.
 func (s *Store) SearchOrganisations(q OrganisationQuery) (views []*view.Record, nextCursor string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisationPageSize
@@ -149,7 +148,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 	return v, nil
 }
 
-// selects reports whether an organisation matches all filters of q. The first argument says whether its record is active or
+// selects reports whether an organisation matches all filters of q. status says whether the organisation's record is active or
 // deactivated. orgStatus is its accreditation status, which is compared with q.Status.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {

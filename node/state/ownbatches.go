@@ -9,8 +9,8 @@ import (
 // evicted is decoded again.
 const maxOwnBatches = 32
 
-// ownBatches caches the batches that this node has proposed and not yet applied. Their commands are parsed already,
-// so the leader can apply its own Raft entries without decoding and verifying them. Followers always do both.
+// ownBatches caches the batches that this node has proposed and not yet applied. Their commands are parsed already, so the leader
+// can apply its own Raft entries without decoding and verifying them. Followers always decode and verify.
 type ownBatches struct {
 	mu     sync.Mutex
 	newest [maxOwnBatches]ownBatch // a ring buffer

@@ -13,9 +13,9 @@ import (
 // wantSameTiming runs 300 pairs of actions, and fails if either action is the faster one in more than three quarters of the
 // pairs. prepare returns the two actions of a pair, which run in random order.
 //
-// If both actions take equally long, each is faster in half of the pairs, however busy the machine is, and the chance that one is
-// faster in more than 225 pairs is below 10^-17. A real difference shows in nearly all pairs on an idle machine, and in nine of
-// ten on a busy one.
+// If both actions take equally long, each is faster in half of the pairs, however busy the machine is. The chance that one is
+// faster in more than 225 pairs is then below 10^-17. A real difference shows in nearly all pairs on an idle machine, and in nine
+// of ten on a busy one.
 func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 	t.Helper()
 	const pairs = 300

@@ -37,7 +37,7 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 
 		for _, event := range []struct {
 			name  string
-			moves bool // true if, with a public strand, the change gives the record a new log position
+			moves bool // the change gives the record a new log position if the strand is public
 			do    func()
 		}{
 			{
@@ -87,8 +87,8 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 	}
 }
 
-// After a provider has changed its URL, the first read of a record with a public strand looks that provider up. With a private
-// strand it must not, because the extra time would reveal the strand.
+// After a provider has changed its URL, the first read of a record with a public strand looks that provider up. A private strand
+// must not cause that lookup, because the extra time would reveal the strand.
 //
 // It is enough to count provider lookups, because apart from them Store.Record always reads exactly one row. The test detects a
 // lookup by the new entry that it leaves in the organisation cache.
@@ -165,7 +165,7 @@ func (r *countingReader) NewIter(o *pebble.IterOptions) (*pebble.Iterator, error
 	return r.Reader.NewIter(o)
 }
 
-// The registry retains a removed disclosure as long as a recover can restore it. Reading a record's history must take the same
+// The registry retains a removed disclosure as long as a recovery can restore it. Reading a record's history must take the same
 // number of database reads whether a private strand or a decoy was removed.
 func TestNumberOfDatabaseReadsDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()

@@ -13,11 +13,11 @@ import (
 // maxEarlier limits the length of view.Record.Earlier. It is eight times the maximum number of strands in a passport.
 const maxEarlier = 512
 
-// RecordWithPrivateStrands verifies a holder's signed request, and returns the holder's own view of their record. The "now" argument is the
-// node's clock.
+// RecordWithPrivateStrands verifies a holder's signed request, and returns the holder's own view of their record. The "now"
+// argument is the node's clock.
 //
-// Unlike Record, RecordWithPrivateStrands includes the private strands. It also works for a deactivated passport, and for one that has moved
-// and is not purged yet. The view must not be cached or shown to anyone else.
+// Unlike Record, it includes the private strands. It also works for a deactivated passport, and for one that has moved and is not
+// purged yet. The view must not be cached or shown to anyone else.
 //
 // The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
 func (s *Store) RecordWithPrivateStrands(holderRequest *registry.Ask, now registry.Millis) (*view.Record, error) {

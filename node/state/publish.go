@@ -247,8 +247,8 @@ func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bo
 		return c, false
 	}
 
-	// The origin ends in the timeline number, unless it is certain that the registry was never restored. That is certain only if
-	// the first timeline began with an empty log, because cluster version 1 did not record restores.
+	// The origin ends in the timeline number, unless it is certain that the registry was never restored. Cluster version 1 did
+	// not record restores, so certainty requires a single timeline that began with an empty log.
 	suffix := present.Number
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
@@ -280,7 +280,7 @@ func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 	return err
 }
 
-// ProveConsistency returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
+// ProveConsistency returns the consistency proof from the log at oldSize to the checkpoint c. oldSize must be at least 1.
 func (l Log) ProveConsistency(oldSize int64, c proof.Checkpoint) ([]merkle.Hash, error) {
 	p, err := l.Prefix(oldSize, c)
 	return p.ConsistencyProof, err

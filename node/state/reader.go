@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// This file has the two implementations of the reader interface for committed rows. The third implementation, the writer type,
-// also sees uncommitted writes.
+// This file has the two implementations of the reader interface that read committed rows. A third implementation, the writer
+// type, also sees uncommitted writes.
 
 // A reader reads rows by key. Its view method calls f with the value, which is valid only during the call, and reports whether
 // there is such a row.
@@ -18,7 +18,7 @@ type reader interface {
 	view(key []byte, f func(value []byte) error) (found bool, err error)
 }
 
-// committed reads committed rows: the newest from a *pebble.DB, or those of a *pebble.Snapshot.
+// committed is a reader for committed rows. It reads the newest rows from a *pebble.DB, or fixed rows from a *pebble.Snapshot.
 type committed struct{ pebble.Reader }
 
 func (c committed) view(key []byte, f func([]byte) error) (bool, error) {

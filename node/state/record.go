@@ -169,7 +169,7 @@ func checkIssuedIn(id registry.ID, here registry.Country) error {
 	return registry.Home(nil).Check(id, here)
 }
 
-// check detects a damaged row that lacks parts which other code relies on.
+// check detects a damaged row: one without the parts that other code relies on.
 func (rec *record) check() error {
 	l := rec.lineage
 	switch {

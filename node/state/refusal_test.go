@@ -52,14 +52,14 @@ func TestInvalidOperationsGetMatchingErrorKind(t *testing.T) {
 	_, err = fx.store.Record("did:dcann:")
 	fx.wantRefused(registry.NotFound, err)
 
-	// A create for another country.
+	// A create operation for another country.
 	foreign := newPerson(t)
 	c := registry.Content{Act: registry.Create, Country: "qz", Iat: fx.now.Unix(), Record: foreign.record()}
 	op, err := c.Sign(foreign.keys[0])
 	must(t, err)
 	fx.wantRefused(registry.Misdirected, errorOf(fx.submitOp(op)))
 
-	// The eleventh operation within an hour: the create, the update above and these 8 use up the quota of 10.
+	// The eleventh operation within an hour: the create operation, the update above and these 8 updates use up the quota of 10.
 	for range 8 {
 		fx.mustUpdate(p, firstKey, p.record())
 	}

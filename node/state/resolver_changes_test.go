@@ -67,8 +67,8 @@ func (c *company) work() {
 		c.t.Cleanup(c.second.Close)
 	}
 
-	// A resolver withholds a strand if a restore has lost a change to the strand that the resolver had already verified. A new
-	// resolver remembers no such change, so it returns the registry's actual state.
+	// A resolver withholds a strand if it has verified a change to the strand, and a restore has lost that change. A new resolver
+	// remembers no such change, so it returns the registry's actual state.
 	fresh := resolver.New(c, resolver.Options{Now: c.clock})
 	defer fresh.Close()
 	for _, id := range c.ids {

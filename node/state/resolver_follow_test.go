@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A resolver follows the logs of three countries through a random history. After each step, all its results, including their
-// proofs, must equal those of a resolver that fetches the record anew for every lookup. The SEED environment variable selects the
+// A resolver follows the logs of three countries through a random history. After each step, its results and their proofs must
+// equal those of a second resolver, which fetches the record anew for every lookup. The SEED environment variable selects the
 // history.
 func TestLogTailingDoesNotAffectResolverResults(t *testing.T) {
 	useCompressorOutsideBubble(t)

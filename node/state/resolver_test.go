@@ -130,7 +130,7 @@ func (n *network) newResolver() *resolver.Resolver {
 // noError is the kind to expect from a lookup that succeeds.
 const noError resolver.Kind = ""
 
-// resolve publishes the logs of all countries and resolves p. The argument want is the expected error kind.
+// resolve publishes the logs of all countries and resolves p. The argument "want" is the expected error kind.
 func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (*resolver.Result, *resolver.Error) {
 	n.t.Helper()
 	for _, fx := range n.all() {

@@ -139,7 +139,7 @@ func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Di
 		return err
 	}
 	if kept.Until < a.now && a.preservesAcceptances() {
-		return nil // it has expired, and its scheduled task will remove it
+		return nil // the disclosure has expired, and its scheduled task will remove it
 	}
 
 	until, err := ret.until(digest)

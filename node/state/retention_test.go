@@ -15,8 +15,8 @@ import (
 // These tests cover how long the store retains the disclosure of a removed strand. A signed record lists only a strand's digest,
 // and the disclosure is the text behind that digest.
 //
-// The constant firstKey is the strongest rotation key, and the constant window is the recovery window. p.record lists exactly the
-// digests that it is given, so p.record() removes all strands. Times are in milliseconds.
+// The constant firstKey is the strongest rotation key, and the constant "window" is the recovery window. p.record lists exactly
+// the digests that it is given, so p.record() removes all strands. Times are in milliseconds.
 
 // countRows counts the rows whose keys begin with space.
 func (fx *fixture) countRows(space byte) (n int) {
@@ -146,7 +146,7 @@ func TestRecoveryDeletesDisclosuresOfUndoneOperations(t *testing.T) {
 		p.keys = append(p.keys, testkit.Key())
 	}
 
-	// The record starts with strand a. The weakest key replaces it by b, and then by c.
+	// The record starts with strand "a". The weakest key replaces it by "b", and then by "c".
 	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(a.Digest), a))
 	fx.now += 1000
 	first := fx.signOp(p, registry.Update, thirdKey, noUndo, p.record(b.Digest), b)
@@ -166,7 +166,7 @@ func TestRecoveryDeletesDisclosuresOfUndoneOperations(t *testing.T) {
 	}
 
 	fx.checkIntegrity()
-	fx.now += window - 1000 // the removal of strand a is older than a window, but the recovery is not
+	fx.now += window - 1000 // the removal of strand "a" is older than a window, but the recovery is not
 	fx.mustRecover(p, firstKey, p.head, p.record(a.Digest, b.Digest))
 	fx.wantStrands(p, a)
 	fx.checkIntegrity()

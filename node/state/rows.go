@@ -156,7 +156,7 @@ type keptRow struct {
 	Until  registry.Millis
 }
 
-// orgStatusRow is the accreditation of an organisation, and the effective status derived from that.
+// orgStatusRow holds an organisation's accreditation and the resulting effective status.
 type orgStatusRow struct {
 	_         struct{}           `cbor:",toarray"`
 	Status    registry.OrgStatus // from the latest status statement; empty if there is none

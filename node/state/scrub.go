@@ -37,7 +37,7 @@ type scrubPass struct {
 
 	// position is a key: all tables before it have been compacted. After a restart, the next step recomputes it from the tables.
 	position  []byte
-	compacted float64 // the fraction of table bytes that precede that key
+	compacted float64 // the fraction of table bytes that precede "position"
 }
 
 // tableScrub holds a Store's state for the erasure scrub.
@@ -207,7 +207,7 @@ func (s *Store) loadPass() error {
 		return fmt.Errorf("row %s: %w", keyScrub, err)
 	}
 
-	// Earlier releases store no pass, but they dequeue each erasure once its data is wiped. So an empty queue means that all
+	// Earlier releases store no scrubRow, but they dequeue each erasure once its data is wiped. So an empty queue means that all
 	// erased data is wiped.
 	if oldest, _, err := s.OldestQueuedErasure(); err == nil && oldest == 0 {
 		erasure := s.LastErasureIndex()

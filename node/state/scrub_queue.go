@@ -109,9 +109,9 @@ func (s *Store) queuedKeys(after, through uint64, limit int) (keys [][]byte, rea
 	return slices.CompactFunc(keys, bytes.Equal), reached, it.Error()
 }
 
-// rewrite writes each key again with its current value, so that the next compaction removes the key's old versions.
-// An old version can remain in an SSTable because a snapshot was open when the table was written. A compaction skips
-// that table unless there is a newer write to merge into it.
+// rewrite writes each key again with its current value, so that the next compaction removes the key's old versions. An old
+// version can remain in an SSTable if a snapshot was open when the table was written. A compaction skips such a table unless
+// there is a newer write to merge into it.
 func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 	for chunk := range slices.Chunk(keys, 64) {
 		if err := ctx.Err(); err != nil {

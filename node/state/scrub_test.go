@@ -35,8 +35,8 @@ func allQueuedKeys(s *Store) ([][]byte, error) {
 // scale is the factor by which a scaledStore's tables and levels are smaller than a real store's.
 const scale = 1024
 
-// scaledStore is a store with scaled-down Pebble tables, so that a few megabytes produce the level structure of as many
-// gigabytes. Its rows are filler, not records.
+// scaledStore is a store with scaled-down Pebble tables. A few megabytes of data then fill as many levels as a few gigabytes
+// would in a real store. Its rows are filler, not records.
 type scaledStore struct {
 	*Store
 	t   *testing.T

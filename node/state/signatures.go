@@ -84,7 +84,7 @@ func (s *Store) isFatalToApply(b *Batch) bool {
 	return s.ClusterVersion() < versionWithSignatures && slices.ContainsFunc(b.Commands, unparsed)
 }
 
-// receiveAll parses and verifies the commands in parallel, and stores each result in the command's received field.
+// receiveAll parses and verifies the commands in parallel, and stores each result in the command's "received" field.
 func (s *Store) receiveAll(commands []*Command) {
 	var next atomic.Int64
 	work := func() {
@@ -103,7 +103,7 @@ func (s *Store) receiveAll(commands []*Command) {
 }
 
 // receive parses a command's object, and verifies its signature with the key currently stored in r. An earlier command may still
-// change that key before this one is applied, so checkSignature looks the key up again.
+// change that key before c is applied, so checkSignature looks the key up again.
 func receive(r reader, c *Command) *receivedObject {
 	o := new(receivedObject)
 	o.object, o.parseErr = specOf(c.Type).replay(c.Bytes)
@@ -113,7 +113,7 @@ func receive(r reader, c *Command) *receivedObject {
 		o.message, o.formErr = parseEnvelope(c.Bytes)
 	}
 
-	key, _ := signingKey(r, c, o.message) // if the store fails, checkSignature reports it
+	key, _ := signingKey(r, c, o.message) // checkSignature reports any database error
 	o.verify(key)
 	return o
 }

@@ -79,8 +79,8 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in Store.Check, and false in ApplyBatch. Some checks run only when it is true, such as those of names and
-	// of the signature. ApplyBatch checks signatures separately (signatures.go). The leader pins the issuer's record, so the
+	// proposing is true in Store.Check, and false in ApplyBatch. Some checks, such as those of names and of the signature, run
+	// only while proposing. ApplyBatch checks signatures separately (signatures.go). The leader pins the issuer's record, so the
 	// command is rejected if that record changes before the command is applied.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing

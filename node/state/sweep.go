@@ -134,7 +134,7 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 		return 1, err
 	}
 	rec.Kept--
-	if kept.Strand.public() { // cached views of old versions may show it
+	if kept.Strand.public() { // cached views of old versions may show the strand
 		a.markChanged(ref)
 	}
 	if err := a.drop(ref, digest, &kept.Strand); err != nil {
@@ -144,7 +144,7 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 }
 
 // purge removes at most "budget" rows of a record from the given key spaces, and returns the budget used. Once no rows remain, it
-// deletes its own task and reports that it is done. The first argument is that task's key.
+// deletes the purge task, whose key is "due", and reports that it is done.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)

@@ -37,9 +37,9 @@ func (l Timelines) Current() Timeline {
 	return l[len(l)-1]
 }
 
-// SharedHistoryEnd returns the history that the timeline with this number shares with the current timeline: the log entries before
-// the returned position, and the Raft entries up to the returned index. For the current timeline, both are math.MaxUint64. Number
-// 0 also means the current timeline. The last result is false if there is no timeline with this number.
+// SharedHistoryEnd returns where the given timeline diverges from the current one. The two share the log entries before the
+// returned position, and the Raft entries up to the returned index. For the current timeline, both results are math.MaxUint64.
+// Number 0 also means the current timeline. known is false if there is no timeline with this number.
 func (l Timelines) SharedHistoryEnd(timelineNumber uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
@@ -70,8 +70,8 @@ func (s *Store) RegistryID() (id [16]byte, ok bool) {
 	return l[0].Name, true
 }
 
-// TimelineProposal returns a proposal to begin a new timeline, which needs cluster version 2. The new and the current timeline
-// share the log entries before the given position, and the Raft entries up to the given index.
+// TimelineProposal returns a proposal to begin a new timeline. The proposal needs cluster version 2. The new and the current
+// timeline share the log entries before forkPosition, and the Raft entries up to forkIndex.
 func TimelineProposal(forkPosition, forkIndex uint64) Proposal {
 	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(forkPosition), be64(forkIndex)...)}}
 }
@@ -105,8 +105,7 @@ func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	}
 
 	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. Two restores of that
-	// backup would then get the same number, and so the same log origin, under which they would sign different logs. A random
-	// offset prevents that.
+	// backup would then get the same number, and would sign different logs under the same origin. A random offset prevents that.
 	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.timelines) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}

@@ -13,7 +13,7 @@ import (
 // validatedOp is an operation that has passed validation, together with the record that it changes.
 type validatedOp struct {
 	registry.Verified
-	before *record // nil for a create
+	before *record // nil for a create operation
 }
 
 // checkTimes are the two times that validation uses.
@@ -124,7 +124,7 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 		return nil, err
 	}
 	if op.Act != registry.Create && registry.OpID(row.Message.message().Name()) != op.Name {
-		return nil, nil // another operation has this seq; a create always matches, as its name is part of the ID
+		return nil, nil // another operation has this seq; a create operation always matches, as its name is in the ID
 	}
 	known.Position = row.Position
 	return known, nil

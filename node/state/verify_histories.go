@@ -29,9 +29,9 @@ const (
 // errUnchecked means that this node cannot tell whether a record verifies.
 var errUnchecked = errors.New("the record cannot be checked")
 
-// VerifyHistories verifies the signed histories of all records with an ID greater than afterID, which may be empty.
-// It calls the callback after each record, without holding a snapshot. If the callback returns false, VerifyHistories stops, and
-// the result's Next says where to continue.
+// VerifyHistories verifies the signed histories of all records with an ID greater than afterID, which may be empty. It calls
+// shouldContinue after each record, without holding a snapshot. If shouldContinue returns false, VerifyHistories stops, and the
+// result's Next says where to continue.
 //
 // The error's kind is Invalid if afterID is malformed, and Unavailable once ctx is done. No error message contains a record's ID.
 func (l Log) VerifyHistories(ctx context.Context, afterID registry.ID, shouldContinue func() bool) (wire.HistoryCheck, error) {
@@ -137,7 +137,7 @@ func (c *historyChecker) loadTrust(ctx context.Context) error {
 		return err
 	}
 	answer, err := proof.Verify(b, c.trust, nil, b.Seal.Time.Time())
-	if errors.Is(err, proof.ErrNotAdmitted) { // a separate warning covers this, and no record is at fault
+	if errors.Is(err, proof.ErrNotAdmitted) { // no record is at fault, and a separate warning reports this error
 		c.trust = c.trust.InZone(nil)
 		answer, err = proof.Verify(b, c.trust, nil, b.Seal.Time.Time())
 	}
@@ -196,8 +196,8 @@ func (c *historyChecker) count(ctx context.Context, rec *record) error {
 
 // verifyRecord verifies a record's history, and the last statement about each of its strands, private ones included.
 func (c *historyChecker) verifyRecord(ctx context.Context, rec *record) error {
-	// Load the providers first. If their proofs were newer than the record's bundle, the verifier would mistake that for a
-	// rollback.
+	// Load the providers first. If their proofs were newer than the record's bundle, the verifier would mistake the older bundle
+	// for a rollback.
 	var strands []registry.Disclosure
 	for i := range rec.Strands {
 		d := rec.Strands[i].disclosure()

@@ -16,8 +16,8 @@ const (
 	firstClusterVersion = 1
 	MaxClusterVersion   = 8 // the newest cluster version that this release knows
 
-	// VersionWithLog is the cluster version that adds the Merkle tree over the log, and publishes checkpoints, the tree's signed
-	// roots. It also adds log entries for policies and for seals, which record the root of the Merkle map.
+	// VersionWithLog is the cluster version that adds the Merkle tree over the log, and publishes the tree's signed roots
+	// (checkpoints). It also adds log entries for policies and for seals. A seal records the root of the Merkle map.
 	VersionWithLog = 4
 
 	// versionWithZone adds log entries for the versions of the root zone, the signed list of all registries.
@@ -106,7 +106,7 @@ type addition struct {
 	in func(object any) bool
 }
 
-// additions lists everything added after cluster version 1.
+// additions lists the fields and values that were added after cluster version 1.
 var additions = []addition{
 	{versionWithFederation, "a transfer", func(o any) bool {
 		op, ok := o.(*registry.Operation)
@@ -139,8 +139,8 @@ func checkAdditions(all []addition, object any, clusterVersion uint32) error {
 	return nil
 }
 
-// clusterVersionTooLow returns the error for a feature that needs a higher cluster version than the state has. Its kind is
-// Invalid, the same kind that a release without the feature returns.
+// clusterVersionTooLow returns the error for a feature that needs a higher cluster version than the state has. The error's kind
+// is Invalid, as it would be from a release without the feature.
 func clusterVersionTooLow(what string, needed, clusterVersion uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at cluster version %d and the feature needs version %d: "+

@@ -13,8 +13,8 @@ import (
 // This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a view. The owner
 // changes a record by signed operations, and each operation makes a new version. A lookup can ask for any version.
 
-// Record returns the current version of a record. It reads one row, and one more for each provider that is not cached.
-// If a change is committed meanwhile, the view may show only part of it; its Stamp is then out of date. The error's
+// Record returns the current version of a record. It reads one row, and one more for each provider that is not cached. If a
+// change is committed meanwhile, the view may show only part of the change, and the view's Stamp is then out of date. The error's
 // kind is NotFound if there is no such record, or Misdirected if the record belongs to another country.
 func (s *Store) Record(id registry.ID) (*view.Record, error) {
 	ref, ok := refOf(id)
@@ -93,9 +93,9 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
-	// Only an active organisation has accredited uses, and they are a subset of the uses that its current version declares. So
-	// skip the reads below if the version to show is the current one and declares no uses. An older version says nothing about
-	// the current uses.
+	// Skip the reads below if no use can be accredited. Only an active organisation has accredited uses, and they are a subset of
+	// the uses that its current version declares. A version without uses allows the skip only if it is the current one, because
+	// an older version says nothing about the current uses.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {

@@ -105,7 +105,7 @@ func (w *writer) set(key, value []byte) error {
 }
 
 // add is like w.set, but does not read the old value, which makes creating a record 10% cheaper. Use it only for a key that
-// cannot exist yet, and explain why in a comment at the call site. If it overwrites a row, the old row's hash is never
+// cannot exist yet, and explain why in a comment at the call site. If add overwrites a row, the old row's hash is never
 // subtracted, and the content hash is permanently wrong.
 func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]

@@ -50,8 +50,8 @@ func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	}
 }
 
-// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log. If the case's want field is
-// empty, no violation is expected. The registry begins with the passport r.Alice, its accepted strand, and the accredited
+// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log. If the case's "want" field
+// is empty, no violation is expected. The registry begins with the passport r.Alice, its accepted strand, and the accredited
 // organisation r.Vault. Append takes a leaf's type, key and sequence number.
 func TestAuditDetectsEachRuleViolation(t *testing.T) {
 	t.Parallel()
@@ -194,7 +194,7 @@ func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
 	}
 
-	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each process generates its own keys
+	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each fuzz process has its own keys
 		file := files[int(which)%len(files)]
 		i := int(at) % len(file)
 		wantViolation(t, r, slices.Concat(file[:i], fragment, file[min(i+int(cut), len(file)):]), "")

@@ -39,7 +39,7 @@ type Checker struct {
 	at             Position
 
 	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
-	policy  []proof.Entry            // the policy from which the window field comes, if any
+	policy  []proof.Entry            // the policy that set c.window, if any
 	learned int                      // number of policy leaves up to and including the newest one whose contents are known
 	window  time.Duration            // recovery window; no policy may shorten it
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// An auditor sees only a log's leaves. It must detect an invalid move of a passport between countries from their types, sequence
-// numbers and times alone.
+// An auditor sees only a log's leaves. Their types, sequence numbers and times must be enough to detect an invalid move of a
+// passport between countries.
 func TestAuditRejectsInvalidMoveBetweenCountries(t *testing.T) {
 	t.Parallel()
 	const valid = "<nil>" // how a nil error is printed

@@ -30,9 +30,9 @@ type AcceptanceSender struct {
 	routes sync.Map // *acceptanceRoute, keyed by provider and registry
 }
 
-// acceptanceRoute caches one provider's bundle, and serialises its uploads to one registry.
+// acceptanceRoute caches one provider's bundle, and allows only one upload of it at a time to one registry.
 type acceptanceRoute struct {
-	uploads atomic.Int64 // number of bundle uploads made while holding lock
+	uploads atomic.Int64 // number of bundle uploads made while holding the "lock" field
 
 	lock    chan struct{} // held while one Submit call fetches or uploads the bundle for all callers
 	pages   []byte

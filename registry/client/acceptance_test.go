@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// distantRegistry is a fake foreign registry that accepts a statement with an attached bundle. If its remembers field is set, it
-// caches the bundle, and then also accepts statements without one.
+// distantRegistry is a fake foreign registry that accepts a statement with an attached bundle. If its "remembers" field is set,
+// it caches the bundle, and then also accepts statements without one.
 type distantRegistry struct {
 	remembers bool
 	bundles   atomic.Int64

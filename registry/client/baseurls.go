@@ -53,8 +53,8 @@ type failover struct {
 	broken int  // consecutive responses that failed midway, such as broken streams
 }
 
-// request sends r to the nodes in turn, using stall.TryNodesWithHedging, until one returns a definitive response from the registry. That
-// response may be an error.
+// request sends r to the nodes in turn, using stall.TryNodesWithHedging, until one returns a definitive response from the
+// registry. That response may be an error.
 func (t *failover) request(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
 	first := int(t.preferred.Load())
 	answers := make([]answer, len(t.urls))

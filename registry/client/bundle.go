@@ -74,9 +74,9 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 	return proof.Join(joined, page)
 }
 
-// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. policyBundle omits its first
-// knownPolicies entries. Use its WithPart method to build the bundle of ids[i] from recordParts[i]. Nothing is
-// verified, and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. policyBundle omits the policy's
+// first knownPolicies entries. Use policyBundle.WithPart to build the bundle of ids[i] from recordParts[i]. Nothing is verified,
+// and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
 //
 // The errors are those common to all reads (see Record).
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID,

@@ -25,8 +25,8 @@ type Options struct {
 	// destinations, such as that of package federation/fetch. Default: referrals are not followed.
 	Abroad http.RoundTripper
 
-	// Timeout limits one request, including reading its response. For a stream it is an idle timeout, which is at least two
-	// heartbeat intervals for a live stream. Default 30 s.
+	// Timeout limits one request, including reading its response. For a stream it is an idle timeout. A live stream's idle
+	// timeout is at least two heartbeat intervals. Default 30 s.
 	Timeout time.Duration
 
 	// Retry is how long a call is retried while the registry is unavailable or a quota is exhausted. The backoff grows, and

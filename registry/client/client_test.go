@@ -316,7 +316,7 @@ func TestLargeBatchIsSplitIntoSeveralRequests(t *testing.T) {
 		return nil
 	}
 
-	// The operations helper yields n numbered operations, each with size bytes of padding.
+	// The helper "operations" yields n numbered operations, each padded with "size" bytes.
 	operations := func(n, size int) func(func([]byte) bool) {
 		return func(yield func([]byte) bool) {
 			for i := range n {

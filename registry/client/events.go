@@ -27,18 +27,18 @@ type Follow struct {
 	// last event that is still in the log, and "why" describes what happened. The caller must discard the later events. Their
 	// replacements are delivered next.
 	//
-	// If Parted is nil, Client.Events instead returns the "why" error, whose kind is Conflict. It also fails if none of the
-	// events read are still in the log. In that case After may be another registry's Cursor, and a wrong URL must not make a
-	// caller discard everything.
+	// If Parted is nil, Client.Events instead returns the "why" error, whose kind is Conflict. Client.Events also fails if none
+	// of the events read are still in the log. In that case Follow.After may be another registry's Cursor, and a wrong URL must
+	// not make a caller discard everything.
 	Parted func(last wire.Cursor, why error)
 }
 
-// Events passes every change in the log after Follow.After to the callback, in order, including the seals if Follow.Seals is set.
-// No change is skipped: positions have gaps only where there are seals. No change is delivered twice, unless the registry's log
-// has diverged (Follow.Parted). A broken stream is resumed where it stopped.
+// Events passes every change in the log after Follow.After to onEvent, in order, including the seals if Follow.Seals is set. No
+// change is skipped: positions have gaps only where there are seals. No change is delivered twice, unless the registry's log has
+// diverged (Follow.Parted). A broken stream is resumed where it stopped.
 //
-// Events returns when ctx is done, when the callback returns an error, or at an error that is not retryable. It also returns if
-// no node responds within Options.Retry, but once a live stream has begun, it reconnects indefinitely.
+// Events returns when ctx is done, when onEvent returns an error, or at an error that is not retryable. It also returns if no
+// node responds within Options.Retry. The exception is a live stream that has begun, which reconnects indefinitely.
 //
 // The error's kind is Unverifiable if the positions do not increase.
 func (c *Client) Events(ctx context.Context, options Follow, onEvent func(wire.Event) error) error {
@@ -126,7 +126,7 @@ func (r *reader) event(line []byte) error {
 			e.Position, r.After.Number())
 	}
 
-	if r.Before > 0 && e.Position >= r.Before { // skipped seals do not count towards the limit, so the stream can pass Before
+	if r.Before > 0 && e.Position >= r.Before { // skipped seals do not count towards the limit, so the stream can pass r.Before
 		return nil
 	}
 
@@ -191,7 +191,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	return ctx.Err()
 }
 
-// partedAt returns the last of the events read so far that is still in the log, if err names that event.
+// partedAt returns the newest event that was read and is still in the log, if err names that event.
 func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	if err == nil || err.After == "" {
 		return last, false

@@ -245,7 +245,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 
-		// The answer helper returns a handler that breaks the connection after the given number of lines.
+		// The helper "answer" returns a handler that breaks the connection after the given number of lines.
 		answer := func(most int) http.HandlerFunc {
 			return func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set(wire.HeaderIndex, "7.42")

@@ -53,7 +53,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	switch {
 	case r.limit == 0: // a stream can be empty, so the right headers are enough
 		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // binary data is taken to be the registry's even if its length is wrong; text is not
+	case r.accept == wire.TypeTile: // any binary data counts as the registry's, even with a wrong length, but text does not
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)

@@ -16,7 +16,7 @@ func TestLoadingLargeMapDetectsDamagedBuckets(t *testing.T) {
 	}
 
 	for _, damage := range []struct{ name, hash, wantText string }{
-		// This bucket sorts first. Its hash has the right length, but is made up.
+		// This bucket sorts first. Its hash has the right length, but is fake.
 		{"\x00", strings.Repeat("h", 32), "impossible hash"},
 		// This bucket sorts near the end, and its hash is too short.
 		{"\xff\xff\x80", "short", "has a hash of 5 bytes"},

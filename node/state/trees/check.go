@@ -84,7 +84,7 @@ func (s cancelableRows) Next() (merkle.Key, merkle.Row, error) {
 }
 
 // checkMap rebuilds the map from its rows, and compares the root with that of t.Map. The argument "last" is the log's last leaf.
-// If it is a seal, the root must match the seal too.
+// If that leaf is a seal, the root must match the seal too.
 func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) error {
 	rows, err := openRows(r)
 	if err != nil {

@@ -75,7 +75,7 @@ func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
 			key, row, err = rows.Next()
 		}
 		if err != nil {
-			_ = rows.close() // close would return the same error
+			_ = rows.close() // rows.close would return the same error
 			return nil, err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// TileReader reads the tiles of the Merkle log. A tile is a block of up to 256 hashes at one level of the tree. Tiles
+// TileReader reads the tiles of the Merkle log. A tile is a block of up to 256 hashes at one level of the tree. TileReader
 // implements merkle.Tiles.
 type TileReader struct{ pebble.Reader }
 

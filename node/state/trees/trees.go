@@ -22,9 +22,9 @@ type Trees struct {
 	PublishedSize int64
 }
 
-// local is the first byte of every key in this package, and of the state's other node-local keys. This package's keys continue
-// with a capital letter, and the others do not. Releases that predate the Merkle log leave all node-local rows out of the state
-// hash, so they can still run on a state that has this package's rows.
+// local is the first byte of every key in this package, and of the state's other node-local keys. Only in this package's keys is
+// the second byte a capital letter. Releases that predate the Merkle log leave all node-local rows out of the state hash, so they
+// can still run on a state that has this package's rows.
 const local = 'l'
 
 // The second byte of a key identifies the kind of row.
@@ -96,8 +96,8 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 	return next, next.save(b)
 }
 
-// AppendAndSeal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given timeline
-// number, which changes with each restore, and the given time, in Unix milliseconds.
+// AppendAndSeal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given
+// time in Unix milliseconds, and the given timeline number, which changes with each restore.
 func (t Trees) AppendAndSeal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timelineNumber uint64, unixMillis int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
