@@ -51,7 +51,7 @@ import (
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	POST /backup/done       reports that a backup is verified and stored, which updates the last-backup metric
-//	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.RollbackCheckPath
+//	POST /backup/compare    compares this node with each backup given as file=NAME: see lastbackup.RollbackCheckPath
 //	GET  /backup/files      the names and sizes of the backups and change files of this node, as text
 //	POST /backup/files      adds name=NAME and size=BYTES to that list
 //	GET  /changes           a change file (node/archive): see Cluster.WriteChangeFile for after=INDEX and term=TERM

@@ -13,12 +13,12 @@ const (
 	// one call's work.
 	historyCallTime = 2 * time.Second
 
-	// The verification alternates between running for historyBurst and pausing for the same time. This bounds the delay that it
-	// adds to a lookup.
+	// The verification runs for historyBurst, and then pauses for the same time. The pauses limit how long it can delay a lookup.
 	historyBurst = time.Millisecond
 )
 
-// verifyHistories serves GET /histories. The cursor is a record's identifier, so it is sent in the query, which is not logged.
+// verifyHistories serves GET /histories. The cursor is a record's identifier, which must not be logged. The client sends it in
+// the query, because queries are never logged.
 func verifyHistories(s *session, r *http.Request) (any, error) {
 	began := time.Now()
 	resumed := began

@@ -29,8 +29,8 @@ func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
-// probeChecks returns the checks for /readyz. If a check from n.conditions fails, probeChecks skips the other checks, because
-// they could block on a hung disk.
+// probeChecks returns the checks for /readyz. If one of the checks from n.conditions fails, probeChecks returns only those,
+// because the others could block on a hung disk.
 func (n *Node) probeChecks(s *session) readiness.List {
 	if list := n.conditions(s); list.Err() != nil {
 		return list

@@ -7,8 +7,8 @@ import (
 )
 
 // This file completes the report that an operator sees before confirming a node's clock. Each entry of the registry's log is
-// dated with registry time, which is taken from the leader's clock and never goes backwards. So after a leader's clock was too
-// fast, registry time stays ahead of a correct clock.
+// dated with registry time, which is taken from the leader's clock and never goes backwards. If a leader's clock was once too
+// fast, registry time therefore stays ahead of a correct clock.
 
 // maxAhead is the maximum number of log entries in a wire.ClockReport.
 const maxAhead = 100

@@ -12,7 +12,7 @@ import (
 )
 
 // The election timeout must be within its bounds. With a timeout of 4 s, a registry would elect a leader, but no node would
-// become ready, because none could be sure that its data is at most 5 s old.
+// become ready. To be ready, a node must be sure that its data is at most 5 s old.
 func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	t.Parallel()
 	const minElectionTimeout = 50 * time.Millisecond

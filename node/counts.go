@@ -54,7 +54,7 @@ func (n *Node) updateCounts(ctx context.Context) {
 
 // countStep does one step of counting, and returns how long to pause.
 func (n *Node) countStep(s *session) time.Duration {
-	if s.store.DiskError() != nil || s.store.CorruptionError() != nil { // both are reported elsewhere, and counting could block
+	if s.store.DiskError() != nil || s.store.CorruptionError() != nil { // counting could block, and both errors are reported elsewhere
 		return countEvery
 	}
 

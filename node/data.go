@@ -15,8 +15,8 @@ import (
 )
 
 // checkData reports whether the data directory holds a registry. It rejects a directory in which a reset or restore was
-// interrupted, or which has a state but no Raft log. With a new Raft log, the node would lose the entries that the state had not
-// flushed, and could vote twice in one term. The error's kind is Invalid.
+// interrupted. It also rejects one that has a state but no Raft log. If the node began a new Raft log there, it would lose the
+// entries that the state had not flushed, and could vote twice in one term. The error's kind is Invalid.
 func checkData(data string) (exists bool, err error) {
 	if err := checkResetFinished(data); err != nil {
 		return false, err

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// startFree is how many bytes must be free for a node to start, because opening the files writes to them. If the free space is
-// between startFree and Config.MinFree, the node starts and serves reads, but rejects writes.
+// startFree is how many bytes must be free for a node to start. The node needs this space because it writes to its files when it
+// opens them. If the free space is between startFree and Config.MinFree, the node starts and serves reads, but rejects writes.
 const startFree = 8 << 20
 
 // checkSpace returns an error if fewer than "min" bytes are free under dir. With so little space, opening the files could fail

@@ -43,7 +43,7 @@ func (n *Node) mayGetRequests() (ready bool) {
 }
 
 // avoidLeading transfers leadership away if this node is or becomes the leader before ctx is done. Closing the cluster would also
-// transfer leadership, but too late: a closing cluster rejects the writes that other nodes forward, and no load balancer can
+// transfer leadership, but too late. A closing cluster rejects the writes that other nodes forward, and no load balancer can
 // redirect those writes.
 //
 // avoidLeading transfers only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.

@@ -39,7 +39,7 @@ func (n *Node) serveExplorer(s *session) {
 	if n.zone != nil {
 		c.Trust = n.zone.Follower
 		c.Zone = n.zone.Zone
-		c.Countries = func() []registry.Country { return nil } // the zone lists them
+		c.Countries = func() []registry.Country { return nil } // the root zone lists the countries
 	}
 
 	s.explored = resolver.New(c.Trust, resolver.Options{Cache: resolver.NewMemory(explorerAnswers), Backoff: true})

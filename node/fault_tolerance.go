@@ -86,7 +86,7 @@ func voterGroup(o wire.Overview) serverGroup {
 	for _, n := range o.Nodes {
 		if n.Voter {
 			hosts[n.Name] = hostOf("//" + n.Address)
-			healthy[n.Name] = n.Healthy && !n.Differs // Differs means that its state diverges from the majority's
+			healthy[n.Name] = n.Healthy && !n.Differs // Differs means that the node's state diverges from the majority's
 		}
 	}
 

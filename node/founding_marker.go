@@ -49,8 +49,8 @@ func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 	return markers
 }
 
-// resetMarkerFile is an additional marker file, which ResetData leaves in the data directory. A node in a container needs it,
-// because such a node has no marker file elsewhere.
+// resetMarkerFile is an additional marker file, which ResetData leaves in the data directory. It is needed in a container, where
+// a node has no marker file elsewhere.
 const resetMarkerFile = "founded"
 
 // existingMarkerFiles returns the paths of the founding marker files that exist, including resetMarkerFile. If any exists, the
@@ -75,7 +75,7 @@ func (c Config) RequiresManualBootstrap() bool {
 }
 
 // foundingIsRefused reports whether Parts.CheckFounding vetoes bootstrapping. It calls that hook only if nothing else prevents
-// bootstrapping. The hook protects a rebuilt server, which has lost its marker file along with its data.
+// bootstrapping. The hook matters on a rebuilt server, which has lost its marker file along with its data.
 func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
 	if n.config.CheckFounding == nil || !n.isFounder() || len(n.existingMarkerFiles()) > 0 {
 		return false

@@ -29,7 +29,8 @@ import (
 // (package peer). It carries Raft's messages, and the calls (RPCs) between nodes, such as a forwarded write.
 
 // flushInterval is the longest time between two flushes of the state. It is long because every fourth flush, however small,
-// causes a whole level of tables to be rewritten. The memtable size bounds how much must be replayed after a crash.
+// causes a whole level of tables to be rewritten. A long interval is safe, because the memtable size bounds how much must be
+// replayed after a crash.
 const flushInterval = 2 * time.Minute
 
 // cluster returns the configuration for package cluster. The links parameter is nil if the node calls no other node. That is the
@@ -281,8 +282,8 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	}
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.RemoteNodeName(conn)}
 
-	// Any of these connections may carry a snapshot. The error can be ignored: if this timeout is not set, a snapshot transfer
-	// still works, but gives up sooner during a network outage.
+	// Any of these connections may carry a snapshot, so each gets the snapshot's TCP timeout. An error can be ignored. Without
+	// this timeout, a snapshot transfer still works, but gives up sooner during a network outage.
 	_ = peer.SetTCPUserTimeout(conn, peerrpc.SnapshotStallTimeout)
 
 	l.mu.Lock()

@@ -17,15 +17,15 @@ const (
 	maxWriteTimeout = peerrpc.SnapshotStallTimeout // for one chunk
 	maxReplyTimeout = 5 * time.Minute              // long, because the receiver of a snapshot syncs it before it replies
 
-	// Written bytes may still be in the buffers of a slow link. So each chunk adds chunkTransit to the wait for the reply.
+	// Each chunk adds chunkTransit to the wait for the reply, because written bytes may still be in the buffers of a slow link.
 	chunkTransit = 2 * time.Second
 )
 
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
 //
-// Raft sets one deadline for a whole message. For a snapshot, that deadline grows with the snapshot's size. This has two
-// drawbacks: a slow link misses the deadline on every attempt, and a stalled receiver blocks a large snapshot for hours. So
-// progressConn gives each chunk its own, capped deadline.
+// Raft sets one deadline for a whole message. For a snapshot, that deadline grows with the snapshot's size. A single deadline has
+// two drawbacks: a slow link misses it on every attempt, and a stalled receiver blocks a large snapshot for hours. progressConn
+// instead gives each chunk its own deadline, which has an upper limit.
 //
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {

@@ -171,8 +171,8 @@ func TestClosingPeerLinksWaitsForRunningCalls(t *testing.T) {
 	<-closed
 }
 
-// Raft must wait for a peer's response to each message before it sends that peer the next one. With its default pipelining, one
-// rejected message could stop replication permanently (TestRejectedAppendDoesNotStallReplication in node/cluster).
+// Raft must wait for a peer's response before it sends that peer another message. With Raft's default pipelining, one rejected
+// message could stop replication permanently (TestRejectedAppendDoesNotStallReplication in node/cluster).
 func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	t.Parallel()
 	a, _ := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
@@ -221,8 +221,8 @@ func TestRaftConnectionFromRemovedMemberIsClosed(t *testing.T) {
 	}
 }
 
-// A certificate that does not match its key must fail as Unavailable, not Invalid: systemd restarts the node only after
-// Unavailable.
+// If a certificate does not match its key, the error's kind must be Unavailable. systemd would not restart the node after an
+// error of kind Invalid.
 func TestMismatchedKeyPairIsTemporaryStartupError(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)

@@ -80,8 +80,8 @@ type Node struct {
 // Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. The version
 // parameter is the software's version. ctx applies only to the Open call. The caller must close the node, even after Run.
 //
-// If the node is in a cluster, or Config.RequiresManualBootstrap is true, Open does not open the state and the Raft log. Run
-// opens them instead, because Run can serve health probes while it waits.
+// If the node is in a cluster, or Config.RequiresManualBootstrap is true, Open leaves the state and the Raft log to Run. Opening
+// them may involve a wait, and only Run can serve health probes in the meantime.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the directory or an address,
 // if the disk is nearly full, or if a certificate does not match its key.
@@ -151,8 +151,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 
-	// A marker file shows that this registry has run before. A single node without data would bootstrap it a second time, so
-	// refuse to start. A node of a cluster waits for the other members instead.
+	// A marker file shows that this registry has run before. A single node without data must refuse to start, because it would
+	// bootstrap the registry a second time. A node of a cluster waits for the other members instead.
 	if markers := n.existingMarkerFiles(); len(markers) > 0 && !hasData && !n.config.clustered() {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markerAdvice(markers))
 	}
@@ -168,7 +168,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.manualFounding {
-		return nil // leave openSession to Run: it may wait for "dcann cluster found", which only Run serves
+		return nil // Run calls openSession, which may wait for "dcann cluster found": only Run serves that request
 	}
 	return n.openSession(ctx)
 }

@@ -12,8 +12,8 @@ import (
 // startGrace is how long after startup a node's 503 responses are not logged as warnings.
 const startGrace = 10 * time.Second
 
-// markPlannedOutages keeps 503 responses from being logged as warnings while the node restarts, or after it was removed from the
-// cluster. In both cases, clients fail over to another node.
+// markPlannedOutages keeps 503 responses from being logged as warnings in two cases: while the node restarts, and after the node
+// was removed from the cluster. In both cases, clients fail over to another node.
 func (n *Node) markPlannedOutages(next http.Handler) http.Handler {
 	started := time.Now()
 	isPlanned := func() bool { return n.drain.HasBegun() || n.isStarting(started) || n.isRemoved() }

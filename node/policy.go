@@ -18,10 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file handles the policy: the signed document with a registry's country, limits and keys. It is stored in the replicated
-// state, and a node is not ready without it. At the first start a founding node proposes the first policy through Raft. At every
-// start the node checks its own settings against the stored policy. A policy is signed with an accreditation key, which the
-// operator also uses to approve organisations.
+// This file handles the policy: the signed document with a registry's country, limits and keys. The policy is stored in the
+// replicated state, and a node is not ready without one. At the first start, a founding node proposes the first policy through
+// Raft. At every start, the node checks its own settings against the stored policy. A policy is signed with an accreditation key,
+// which the operator also uses to approve organisations.
 
 // AccreditationKeyFile is the name of the key file that Config.Dev creates under Config.Data.
 const AccreditationKeyFile = "accreditation.pem"

@@ -38,7 +38,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		zone := n.zone.Zone()
 		sameKeys := slices.Equal(next.Accreditation, current.Accreditation) && slices.Equal(next.Checkpoint, current.Checkpoint)
 		switch {
-		case sameKeys: // the keys are unchanged, so resolvers accept this policy if they accept the current one
+		case sameKeys: // the keys are unchanged, so resolvers treat this policy like the current one
 			return nil
 		case zone == nil:
 			return registry.Errorf(registry.Unavailable,
@@ -74,8 +74,8 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 }
 
 // checkWithdrawn returns an error if the new policy p keeps an accreditation key that the root zone does not list. inForce is the
-// current policy, and c is the country's entry in the zone. Usually the board has removed such a key, perhaps after a theft, so
-// the error must not advise adding it again.
+// current policy, and c is the country's entry in the zone. The error must not advise adding the key again, because usually the
+// board has removed it, perhaps after a theft.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {

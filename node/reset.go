@@ -37,9 +37,9 @@ const (
 
 var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$`)
 
-// ResetData empties a stopped node, so that it can join its registry or be restored. It moves the Raft log and the state into a
-// new subdirectory of Config.Data, and returns that subdirectory's path, or "" if the node had no data. Keys and other files are
-// left in place. A node that had data never bootstraps a registry again.
+// ResetData empties a stopped node, so that the node can join its registry or be restored. It moves the Raft log and the state
+// into a new subdirectory of Config.Data. It returns that subdirectory's path, or "" if the node had no data. Keys and other
+// files are left in place. A node that had data never bootstraps a registry again.
 //
 // If ResetData is interrupted, the directory is unusable until ResetData is called again. The error's kind is Unavailable if the
 // node is running.
@@ -52,7 +52,7 @@ func ResetData(config Config) (oldDataDir string, err error) {
 		return "", nil // do not create the directory: if root created it, the node could not write to it
 	}
 
-	// Unlike lockOffline, this needs no free space: a full disk is one reason to empty a node.
+	// Do not call lockOffline, which requires free space: a full disk is one reason to empty a node.
 	lock, err := httpservice.LockDir(config.Data, slog.Default())
 	if err != nil {
 		return "", fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)

@@ -135,7 +135,7 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
-		// If checkProof has failed, skip the probe, which would fail too, with a vaguer reason. That probe error would then be
+		// If checkProof has failed, skip the probe. The probe would also fail, but with a vaguer reason. Its error would be
 		// reported until the next tick, even if the cause were fixed earlier.
 		if provable {
 			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached witness responses
@@ -170,8 +170,8 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")
 	}
 
-	// This is only a note, because "cluster status --check" must pass between an upgrade's last restart and the call to "cluster
-	// upgrade".
+	// A low cluster version is only a note, not a warning. During an upgrade, "cluster status --check" must pass after the last
+	// restart, before the operator runs "cluster upgrade".
 	if note := lowClusterVersion(*o); note != "" && s.store.Policy() != nil {
 		o.Notes = append(o.Notes, note)
 	}

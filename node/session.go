@@ -124,9 +124,9 @@ func (n *Node) onBadSignature(bad state.BadSignature) {
 		"error", bad.Why)
 }
 
-// onStateBroken stops the cluster when the state can no longer be written. Pebble calls it from inside the failed write,
-// and that write never returns. Node.Close will therefore block, so the process must exit when the channel of Node.Broken
-// is closed. No acknowledged write is lost, because each is in the Raft log.
+// onStateBroken stops the cluster when the state can no longer be written. Pebble calls it from inside the failed write, and that
+// write never returns. Node.Close will therefore block, so the process must exit when the channel of Node.Broken is closed. No
+// acknowledged write is lost, because the Raft log has them all.
 func (n *Node) onStateBroken(err error) {
 	s := n.current.Load()
 	if s == nil { // the session is still opening, so there is no cluster to report the failure to
@@ -156,8 +156,8 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	}
 
 	// A marker file shows that this registry has run before. If one exists, a node without data waits for another member instead
-	// of bootstrapping a second registry. While it waits, it logs what to do if no member is left. A node with data, such as a
-	// restored one that waits for the others, does not need that advice.
+	// of bootstrapping a second registry. While the node waits, it logs advice for the case that no member is left. A node with
+	// data does not need that advice, even if it was restored and is waiting for the others.
 	markers := n.existingMarkerFiles()
 	c.Founded = len(markers) > 0
 	log := n.log
@@ -276,7 +276,7 @@ func (n *Node) announceReady() {
 	close(n.ready)
 }
 
-// endSession handles a session whose cluster has stopped. If the node can continue with a new session, it closes this one.
+// endSession handles a session whose cluster has stopped. If the node can continue with a new session, endSession closes s.
 // Otherwise it marks the node as broken and returns the cause.
 func (n *Node) endSession(s *session) error {
 	switch err := s.cluster.Err(); {
@@ -336,9 +336,9 @@ func (n *Node) publicHandler() http.Handler {
 	})
 }
 
-// inSession returns a handler that passes each request to handlerFor(current session). If there is no session, the request waits
-// up to openingWait for one, and then goes to noSession. While the node is waiting for other nodes, which can take long, the
-// request goes to noSession at once.
+// inSession returns a handler that passes each request to the handler that handlerFor returns for the current session. If there
+// is no session, the request waits up to openingWait for one, and then goes to noSession. The request goes to noSession at once
+// if the node is waiting for other nodes, because that wait can be long.
 func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {
@@ -401,8 +401,8 @@ func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
 	p.Detail = errtext.TextWithDetails(err)
 
-	// Without a session, the DID request is not parsed to tell resolution from dereferencing. So include the error result for
-	// both.
+	// Without a session, the DID request is not parsed, so it could be a resolution or a dereferencing. Include the error results
+	// of both.
 	whole := lookup.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
 		whole.Resolution = lookup.NewFailedDIDResolution(p)

@@ -51,8 +51,8 @@ func (n *Node) openSigners(ctx context.Context) error {
 }
 
 // witnessesOf implements cluster.Config.Witnesses. Clients that use the Config.Witnesses file require the file's quorum, and
-// clients that use the root zone require the zone's quorum. So a registry with both collects cosignatures for both quorums, but
-// only the file's quorum is mandatory (see logsigner.CosigningRound.Wait).
+// clients that use the root zone require the zone's quorum. A node that has both a file and a zone therefore collects
+// cosignatures for both quorums. Only the file's quorum is mandatory (see logsigner.CosigningRound.Wait).
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	inZone, toZone := n.zone.witnesses(country)
 	switch {
@@ -104,8 +104,8 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 		return nil
 	}
 
-	// Before the first checkpoint is published, use an empty one, which no witness has cosigned. Its origin (the log's name) is
-	// set only so that witnesses run by the log's own operator are left out.
+	// Before the first checkpoint is published, use an empty checkpoint, which no witness has cosigned. It needs an origin (the
+	// log's name) only to exclude the witnesses that the log's own operator runs.
 	c := proof.Checkpoint{Origin: n.config.logHost()}
 	if p := log.CurrentPublication(); p != nil {
 		c = p.Checkpoint

@@ -158,7 +158,7 @@ func (p *RestorePlan) chooseBackups(all []Backup, target RestoreTarget) error {
 }
 
 // indexAfter returns the lowest Raft index among the files dated after t. All entries above that index were written after t. A
-// backup at exactly that index may still hold only entries from before t, because a backup is dated later than its last entry.
+// backup at exactly that index may hold only entries from before t, because every backup is made some time after its last entry.
 func (p *RestorePlan) indexAfter(backups []Backup, t time.Time) uint64 {
 	lowest := uint64(math.MaxUint64)
 	for _, b := range backups {

@@ -53,7 +53,7 @@ func (e postponedError) Unwrap() error { return e.error }
 // also fail, the caller should retry the original file without them.
 func IsAbandonedRead(err error) bool { return errors.As(err, new(postponedError)) }
 
-// readSaved reads the stored bytes. It records read errors, which age would report as corruption.
+// readSaved reads the stored bytes. It records read errors, because the age library would report them as corruption.
 func (r *Reader) readSaved(p []byte) (int, error) {
 	n, err := r.pipe.Read(p)
 	if err != nil && err != io.EOF {

@@ -49,7 +49,7 @@ func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() erro
 
 func (m *machine) mustBackUp(keep int) (messages string) {
 	m.t.Helper()
-	m.offset += time.Second // so that the backup need not sleep until an unused second
+	m.offset += time.Second // otherwise the backup would sleep until it can use a new timestamp
 
 	_, messages, err := m.backUp(keep, Good, func() error { return nil })
 	check(m.t, err)
@@ -61,8 +61,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// retentionSimulation simulates nightly backups of two servers with the same name into one directory. It tracks which
-// files must survive. A timeline is the life of one database, between its creation or restore and its loss.
+// retentionSimulation simulates two servers with the same name, which write nightly backups to one directory. It tracks which
+// files must survive. A timeline begins when a database is created or restored, and ends when that database is lost.
 type retentionSimulation struct {
 	t        *testing.T
 	random   *rand.Rand
@@ -133,8 +133,8 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-// mayExpire reports whether retention may remove file. A timeline's last good backup must stay, unless a wrong clock has given
-// later dates to at least --keep older good backups.
+// mayExpire reports whether retention may remove file. A timeline's last good backup must stay. The exception is when at least
+// --keep older good backups have later dates, because the clock was wrong.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
 	for other, timeline := range n.owners {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// BackupHealth classifies a finished backup, and determines whether it can expire older backups. It is part of the dated name,
-// because a later run cannot read an encrypted file.
+// BackupHealth classifies a finished backup, and determines whether that backup lets older ones expire. The value is part of the
+// file name, because a later run cannot read the content of an encrypted file.
 type BackupHealth string
 
 // The values of Backup.Condition.
@@ -73,7 +73,7 @@ type Backup struct {
 	File
 	Series    string
 	Time      time.Time // when the backup began
-	Timeline  string    // empty if an earlier release has made the backup
+	Timeline  string    // empty if the backup is from an earlier release
 	Index     uint64    // a registry's last Raft index; 0 for other servers, and for a stale backup
 	Condition BackupHealth
 

@@ -96,8 +96,8 @@ type FileWithRaftIndex struct {
 	Last       uint64
 }
 
-// FilesForRollbackCheck returns the registry files among fileNames that could indicate a rollback. Such a file is on the last run's
-// timeline, and is dated at a time that uptime.IsExpectedBackupTime rejects.
+// FilesForRollbackCheck returns the registry files among fileNames that could indicate a rollback. Such a file belongs to the
+// timeline of the server's last run, and uptime.IsExpectedBackupTime returns false for its date.
 func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
 	own := uptime.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
@@ -116,9 +116,9 @@ func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory)
 	return found
 }
 
-// FindUnrecordedBackup looks for a backup that is newer than the last one that a connector has recorded, which indicates a
-// rollback. It searches fileNames and uptime.RollbackEvidenceFile. It ignores backups dated in the future, or at a time that
-// uptime.IsExpectedBackupTime accepts. For a connector, a run's Position is the Unix time of the last recorded backup.
+// FindUnrecordedBackup looks for evidence that a connector was rolled back: a backup that is newer than the last one that the
+// connector recorded. It searches fileNames and uptime.RollbackEvidenceFile. It ignores a backup whose date is in the future, or
+// satisfies uptime.IsExpectedBackupTime. For a connector, a run's Position is the Unix time of the last recorded backup.
 func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := uptime.Last()
 	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(fileNames...), File{Name: uptime.RollbackEvidenceFile()}))) {

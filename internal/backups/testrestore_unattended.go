@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/httpservice"
 )
 
-// This file implements the test restore that a timer runs. Nobody reads its output, so it validates the result and records
-// it in a metric.
+// This file implements the unattended test restore, which a timer runs. Nobody reads the output of such a restore, so the command
+// validates the result and records it in a metric.
 
 // The defaults of --max-age, for data backed up every minute and for data backed up nightly.
 const (
@@ -32,7 +32,7 @@ type RecoveryPoint struct {
 	DataName string
 	Time     time.Time // zero if the copy has none of this data
 	MaxAge   time.Duration
-	Advice   string // shown if Time is too old; by default, to check the backup timers
+	Advice   string // shown if Time is too old; the default says to check the backup timers
 }
 
 // runUnattended runs a test restore, and removes the copy afterwards. It first removes any copy left by a killed run.

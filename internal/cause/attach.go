@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Attach attaches c to err, unless err has a more specific cause. The result has the text of err, and wraps it.
+// Attach attaches c to err, unless err has a more specific cause. The returned error wraps err, and has the same text.
 func (c Cause) Attach(err error) error {
 	if c == "" || err == nil {
 		return err
@@ -32,8 +32,8 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return AsStoredCause(w.cause, target) }
 
-// AsStoredCause helps an error type that stores a cause to implement its own As method. storedCause
-// may be nil. Only this package's lookups can find that cause: errors.As with any other target does not.
+// AsStoredCause implements the As method of an error type that has a cause in one of its fields. storedCause is that field, and
+// may be nil. Only this package can find the cause this way. A call of errors.As with any other target does not find it.
 func AsStoredCause(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

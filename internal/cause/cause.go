@@ -95,8 +95,8 @@ func Of(err error) Cause {
 }
 
 // FromRemoteCode converts a cause code received from another server into an error. It returns nil for a code that this release
-// does not know. The function Of treats a remote cause like any other. IsLocalOSError returns false for a remote cause, because
-// the other server's disk error says nothing about this machine's disk.
+// does not know. [Of] treats a remote cause like any other. IsLocalOSError returns false for a remote cause, because the other
+// server's disk error says nothing about this machine's disk.
 func FromRemoteCode(code string) error {
 	if Cause(code).Error() == "" {
 		return nil

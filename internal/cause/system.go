@@ -118,7 +118,7 @@ func isTimeout(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
 		return true
 	}
-	if _, ok := errors.AsType[syscall.Errno](err); ok { // EAGAIN, as from a locked file, claims to be a timeout
+	if _, ok := errors.AsType[syscall.Errno](err); ok { // EAGAIN, which a locked file can cause, reports itself as a timeout
 		return false
 	}
 

@@ -19,8 +19,8 @@ func TextWithDetails(err error) string {
 	return FormatWithDetails(fmt.Sprint(err), PrivateDetails(err)...)
 }
 
-// AddPrivateDetails adds details that only the operator may see, such as a host or a path. The result has the text of err, and
-// wraps it. Wrapping the result with %w keeps the details, but copying only its text drops them.
+// AddPrivateDetails adds details that only the operator may see, such as a host or a path. The returned error wraps err, and has
+// the same text. The details survive further wrapping with %w, but are lost if only the text is copied.
 func AddPrivateDetails(err error, details ...string) error { return &private{err, details} }
 
 type private struct {

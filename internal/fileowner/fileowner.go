@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// LockFileOpenFlags are the flags for opening or creating a lock file. They do not follow symlinks, because the directory's owner
-// could point a symlink at any of root's files.
+// LockFileOpenFlags are the flags for opening or creating a lock file. With them, the open fails on a symlink, because the
+// directory's owner could point a symlink at any of root's files.
 const LockFileOpenFlags = os.O_RDWR | os.O_CREATE | noFollow
 
 // ids holds a file's owner, group and hard link count.
@@ -71,8 +71,8 @@ func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUseDir reports whether this user can see dir or could create it. If permissions hide dir, CanUseDir still returns true when the
-// user owns a directory above it, because dir may then hold the user's files.
+// CanUseDir reports whether this user can see dir or could create it. If permissions hide dir, CanUseDir reports whether the user
+// owns one of its ancestors, because dir may then hold the user's files.
 func CanUseDir(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {
@@ -96,12 +96,12 @@ func CanUseDir(dir string) bool {
 	}
 }
 
-// PrepareWriteAsRoot prepares for root to write in another user's directory. lockPath is the directory's lock file. The
-// caller must hold the lock, and the file's modification time must be the time of locking.
+// PrepareWriteAsRoot prepares for root to write in another user's directory. It does nothing unless this process is root.
+// lockPath is the directory's lock file. The caller must hold the lock, and the file's modification time must be the time of
+// locking.
 //
-// The lock file belongs to root until restoreOwner has chowned all new files to the directory's owner. So if root's command
-// crashes, the service fails at once on the lock file, and not later on some other file. PrepareWriteAsRoot does nothing unless
-// this process is root.
+// The lock file belongs to root until restoreOwner has chowned all new files to the directory's owner. If root's command crashes
+// before that, the service cannot open the lock file. The service then fails at startup, rather than later on some other file.
 func PrepareWriteAsRoot(lockPath string) (restoreOwner func() error) {
 	dir := filepath.Dir(lockPath)
 	to, ok := guest(dir)
@@ -111,7 +111,7 @@ func PrepareWriteAsRoot(lockPath string) (restoreOwner func() error) {
 
 	since := time.Now()
 	if info, err := os.Lstat(lockPath); err == nil && isRoots(info) {
-		since = info.ModTime() // an earlier root process crashed: cover its files too
+		since = info.ModTime() // an earlier root process crashed, so chown its files too
 	}
 	_ = os.Lchown(lockPath, 0, 0) // some file systems have no owners
 
@@ -124,8 +124,8 @@ func PrepareWriteAsRoot(lockPath string) (restoreOwner func() error) {
 	}
 }
 
-// giveTree chowns the files below dir that root has modified since the given time, except for one path. It does not follow
-// symlinks out of dir.
+// giveTree chowns the files below dir that root has modified since the given time. It skips the path given as "except", and does
+// not follow symlinks out of dir.
 func giveTree(dir string, to ids, since time.Time, except string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

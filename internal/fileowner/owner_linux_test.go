@@ -64,7 +64,7 @@ func publish(dir, text string) error {
 }
 
 func TestServiceUserCanPublishZoneAfterRootUsedDirectory(t *testing.T) {
-	// Each value is a file that root has left behind. With "", root publishes the zone itself, under a strict umask.
+	// Each value names a file that root has left behind. If the value is empty, root publishes the zone under a strict umask.
 	for name, leftover := range map[string]string{
 		"publish":                        "",
 		"the lock of an earlier release": ".lock",

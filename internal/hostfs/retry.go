@@ -1,6 +1,6 @@
-// Package hostfs hides the ways in which files on Windows and macOS differ from files on Linux: they are briefly locked by
-// their readers, the system adds files of its own, and some names are not allowed. Code that runs on a user's own computer
-// calls it in place of package os.
+// Package hostfs hides the ways in which files on Windows and macOS differ from files on Linux. On those systems, readers briefly
+// lock a file, the system adds files of its own, and some names are not allowed. Code that runs on a user's own computer calls
+// this package in place of package os.
 package hostfs
 
 import (

@@ -16,8 +16,9 @@ func NoStoreByDefault(next http.Handler) http.Handler {
 	})
 }
 
-// WithNoStoreOnError returns a writer that marks error responses as no-store. Pass it to http.ServeContent and http.ServeFileFS:
-// they remove Cache-Control from a 416, and send a 412 with the cache lifetime that was meant for the file.
+// WithNoStoreOnError returns a writer that marks error responses as no-store. Pass the writer to http.ServeContent and
+// http.ServeFileFS. Those functions remove Cache-Control from a 416, and send a 412 with the cache lifetime that was meant for
+// the file.
 func WithNoStoreOnError(w http.ResponseWriter) http.ResponseWriter { return errorWriter{w} }
 
 type errorWriter struct{ http.ResponseWriter }

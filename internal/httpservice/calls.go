@@ -111,8 +111,8 @@ type callLog struct {
 	next http.Handler
 	log  *slog.Logger
 
-	// strangers rate-limits the log lines for unauthorised requests. Any local user can send those, and could otherwise flood the
-	// log and push out the operator's requests.
+	// strangers rate-limits the log lines for unauthorised requests. Otherwise any local user could flood the log with such
+	// requests, and push out the lines about the operator's requests.
 	strangers requestlog.LogRateLimiter
 }
 

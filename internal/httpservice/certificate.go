@@ -19,7 +19,7 @@ const CertificateCheckInterval = 2 * time.Second
 type Certificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[keyPair]
-	seen              pemfile.ChangeDetector // the files as of the last load attempt, successful or not
+	seen              pemfile.ChangeDetector // the state of the files at the last attempt to load them
 	refused           atomic.Bool            // the last attempt has failed
 }
 
@@ -85,8 +85,8 @@ func (c *Certificate) ReloadWarning() string {
 
 // ValidityWarning returns a warning if a certificate in the chain is not valid or expires soon, and otherwise "". c may be nil.
 //
-// Even an expired certificate is only a warning. A reverse proxy may still accept it, and if all servers behind the proxy share
-// it, an error would affect them all at once.
+// Even an expired certificate causes only a warning, because a reverse proxy may still accept it. Also, the servers behind the
+// proxy may share the certificate, and an error would then affect them all at once.
 func (c *Certificate) ValidityWarning() string {
 	if c == nil {
 		return ""

@@ -23,9 +23,8 @@ const (
 	MaxFrame                 = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
 )
 
-// LimitedListener is the public listener. It limits the number of open connections, in total and per address. If
-// a new connection exceeds a limit, it replaces the connection that has waited longest for a request. If none
-// is waiting, the new connection is closed.
+// LimitedListener is the public listener. It limits the number of open connections, in total and per address. A new connection
+// that exceeds a limit replaces the one that has been idle longest. If no connection is idle, the new one is closed.
 type LimitedListener struct {
 	net.Listener
 	most, share int
@@ -83,8 +82,8 @@ func (c *LimitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit adds conn and returns its wrapper n, which is nil if there is no room. If admit evicts another connection to make room,
-// "away" is the evicted connection, and the caller must close it.
+// admit adds conn and returns its wrapper, n. If there is no room, n is nil. If admit evicts another connection to make room, it
+// returns that connection as "away", and the caller must close it.
 func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
@@ -154,8 +153,8 @@ func (c *LimitedListener) remove(n *connection) {
 	}
 }
 
-// enoughWaiting is how many idle connections longestWaiting samples. Map iteration order is random, so the sample finds one of
-// the oldest even among thousands, and a flood of new connections costs little CPU time.
+// enoughWaiting is how many idle connections longestWaiting samples. Sampling keeps the CPU cost low during a flood of new
+// connections. Because map iteration order is random, a sample still finds one of the oldest connections, even among thousands.
 const enoughWaiting = 64
 
 // longestWaiting returns the connection that has waited longest for a request, or nil if none is waiting.

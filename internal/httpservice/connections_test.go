@@ -95,7 +95,7 @@ func (v clientConn) isAnswered(t *testing.T, path string) bool {
 }
 
 // At the connection limit, an idle connection is evicted for a new one. Without eviction, clients that send no request could lock
-// others out. Without the limit, they could use up the descriptors that the node needs for its files.
+// others out. Without the limit, such clients could use up the descriptors that the node needs for its files.
 func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 8, true)

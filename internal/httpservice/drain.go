@@ -14,8 +14,8 @@ import (
 // ErrStopping is the readiness error of a draining server.
 var ErrStopping = cause.Stopping.Errorf("the server is shutting down")
 
-// ShutdownDrain is the first phase of a graceful shutdown. The server fails its readiness probe but keeps serving, so that load balancers
-// remove it before its port closes. The zero value is not draining. A Drain is safe for concurrent use.
+// ShutdownDrain is the first phase of a graceful shutdown. The server fails its readiness probe but keeps serving, so that load
+// balancers remove it before its port closes. The zero value is not draining. A ShutdownDrain is safe for concurrent use.
 type ShutdownDrain struct{ begun atomic.Bool }
 
 // Run begins to drain. It returns after delay, or when ctx is done.
@@ -33,9 +33,11 @@ func (d *ShutdownDrain) Run(ctx context.Context, delay time.Duration, log *slog.
 func (d *ShutdownDrain) HasBegun() bool { return d.begun.Load() }
 
 // Handler closes each HTTP/1 connection after its next response, once the drain has begun. A TCP load balancer cannot move an
-// open connection, so the client might otherwise send a request just as the server closes. HTTP/2 solves this with GOAWAY.
+// open connection. If the connection stayed open, the client might send a request just as the server stops. HTTP/2 solves this
+// problem with GOAWAY.
 //
-// http.Server.SetKeepAlivesEnabled is no alternative: it closes idle connections at once, which can also lose a request.
+// Handler does not use http.Server.SetKeepAlivesEnabled, because that method closes idle connections at once, which can also lose
+// a request.
 func (d *ShutdownDrain) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if d.HasBegun() && r.ProtoMajor == 1 {

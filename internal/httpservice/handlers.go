@@ -32,9 +32,9 @@ func (h *HandlerTracker) Track(next http.Handler) http.Handler {
 	})
 }
 
-// Shutdown waits for running handlers, and rejects new ones. It needs no timeout. Once a handler's connection is closed, the
-// handler waits at most wire.MaxWait for the cluster. A slow disk can delay a handler too, but would delay closing the state
-// database just as long.
+// Shutdown waits for running handlers, and rejects new ones. It needs no timeout, because a handler whose connection is closed
+// waits at most wire.MaxWait for the cluster. A slow disk can also delay a handler, but a timeout would not help: closing the
+// state database would be just as slow.
 func (h *HandlerTracker) Shutdown() {
 	h.running.Lock()
 	defer h.running.Unlock()

@@ -12,8 +12,8 @@ import (
 	"syscall"
 )
 
-// MaxUnsentBytes limits how much unsent data the kernel buffers for each connection. The default is several MB, which the server
-// would render even for a client that reads nothing.
+// MaxUnsentBytes limits how much unsent data the kernel buffers for each connection. By default the kernel buffers several MB, so
+// the server would render that much output even for a client that reads nothing.
 const MaxUnsentBytes = 128 << 10
 
 // Listen opens a listener. Only a TestMain replaces it, together with outbound.Dial.

@@ -24,7 +24,7 @@ type DirLock struct {
 	killed   bool // the previous process exited without releasing the lock
 }
 
-// running is a suffix that follows the process ID in the lock file. It is removed when the lock is released.
+// running follows the process ID in the lock file while the lock is held. Release removes this suffix.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
@@ -69,11 +69,11 @@ func (l *DirLock) WarnIfLastShutdownUnclean(log *slog.Logger) {
 	}
 }
 
-// checkOwn ensures that other users cannot replace files in the data directory. If they have write permission, it removes that
-// permission and logs a warning. If this process cannot change the mode, as on a volume that root created for a group, the group
-// keeps its permission.
+// checkOwn ensures that other users cannot replace files in the data directory. If they have write permission, checkOwn removes
+// it and logs a warning. This process may be unable to change the mode, for example on a volume that root created for a group. In
+// that case the group keeps its permission.
 //
-// It rejects:
+// checkOwn rejects:
 //   - a directory that remains world-writable;
 //   - a writable directory that other users also use (see isShared);
 //   - another user's directory, unless that user or this process is root.

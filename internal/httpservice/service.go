@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Service is a locked data directory, and a listener with its limits and its certificate. Call Lock, Listen, Serve and
+// Service is a locked data directory, and a listener with its limits and its certificate. Call NewWithDirLock, Listen, Serve and
 // Close, in this order.
 type Service struct {
 	Descriptors int // the process's open file limit

@@ -48,7 +48,7 @@ func ReadSignedStatement(path string) ([]byte, error) {
 	return text, err
 }
 
-// ReadJSONFile reads a file and cleans it up with the function JSON. Strings are not modified, so signed values stay valid.
+// ReadJSONFile reads a file and cleans it up with [JSON]. Strings are not modified, so signed values stay valid.
 func ReadJSONFile(path string, maxBytes int) ([]byte, error) {
 	text, err := ReadFile(path, maxBytes)
 	if err != nil {

@@ -53,7 +53,7 @@ func ClosestMatches(userInput string, choices []string) (matches []string) {
 		return nil
 	}
 
-	const begins, contains = 3, 5 // ranks of prefix and substring matches. The lowest rank wins, and each typo adds 2.
+	const begins, contains = 3, 5 // match ranks: the lowest wins, and each typo adds 2
 	best := 7
 	for _, v := range choices {
 		name := fold(v)

@@ -92,8 +92,8 @@ func (v Vocabulary) find(word string) (name string, all []string) {
 	return name, all
 }
 
-// Search returns the terms whose name or label contains all the words. After those, it returns the terms that are subtypes of a
-// term whose name contains all the words.
+// Search returns the terms whose name or label contains all the words. It then appends the subtypes of every term whose name
+// contains all the words.
 func (v Vocabulary) Search(words ...string) []dpv.Term {
 	has := func(text string) bool {
 		return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(fold(text), fold(word)) })

@@ -31,7 +31,8 @@ const (
 	ServerTimeout  = 5 * time.Second
 )
 
-// maxAgentInput is the largest input in bytes. Above 10 KiB, OpenSSH's PKCS#11 helper exits, and all keys of its module fail.
+// maxAgentInput is the size in bytes of the largest input to sign. An input above 10 KiB makes OpenSSH's PKCS#11 helper exit, and
+// then none of the module's keys can sign.
 const maxAgentInput = 10_000
 
 // AgentKey is a key that an ssh-agent holds.
@@ -86,7 +87,7 @@ func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 func (k *AgentKey) sign(ctx context.Context, input []byte) ([]byte, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", k.socket)
 	if err != nil {
-		why := cause.Of(err) // only the cause is used, since err's text has the socket path
+		why := cause.Of(err) // err's text contains the socket path, so use only its cause
 		return nil, why.Errorf("no ssh-agent answers at the socket that the key file names (%s): start the agent",
 			cmp.Or(why.Error(), "cannot connect"))
 	}

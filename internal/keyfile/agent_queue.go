@@ -17,7 +17,8 @@ var ErrAgentBusy error = registry.Errorf(registry.Unavailable,
 	"ssh-agent is asked for more signatures than its device can make: lower the load, or use a faster device")
 
 // agentQueue admits only as many signing requests as the agent can complete in time. OpenSSH's agent signs a request even if the
-// client has disconnected, so without this queue an overloaded agent would work only for callers that have already timed out.
+// client has disconnected. Without this queue, an overloaded agent would spend all its time on requests that have already timed
+// out.
 type agentQueue struct {
 	slots chan struct{} // semaphore for the calls in flight at the agent
 

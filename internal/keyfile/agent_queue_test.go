@@ -47,7 +47,7 @@ func (a *slowAgent) drain() {
 // outcomes counts the results of calls.
 type outcomes struct{ signed, busy, failed atomic.Int64 }
 
-// load starts one call every "pause" until "length" has elapsed, and waits for all calls to end.
+// load starts calls at intervals of "pause", for the duration given by "length". It then waits for all calls to end.
 func load(q *agentQueue, a *slowAgent, pause, length time.Duration) *outcomes {
 	o := new(outcomes)
 	var calls sync.WaitGroup

@@ -19,8 +19,8 @@ import (
 // ErrWrongPassphrase is returned by Decrypt for a wrong passphrase.
 var ErrWrongPassphrase = errors.New("the passphrase is wrong")
 
-// maxWork is the largest scrypt work factor that a file may specify. At this factor scrypt needs 1 GiB of memory, and at age's
-// default 256 MiB.
+// maxWork is the largest scrypt work factor that a file may specify. With this factor, scrypt needs 1 GiB of memory. With age's
+// default factor, it needs 256 MiB.
 const maxWork = 20
 
 // Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which "age --decrypt" can also

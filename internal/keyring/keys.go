@@ -19,8 +19,8 @@ type Env interface {
 	// WalletDir returns the directory in which keys are looked up by name, or "" if there is none.
 	WalletDir() wallet.Dir
 
-	// GivenPassphrase returns the configured passphrase sources. file is the path of a file whose first line is the passphrase.
-	// If file is empty, the second result is the passphrase itself. Both may be empty.
+	// GivenPassphrase returns the configured passphrase, either directly or as the path of a file whose first line holds it. The
+	// file takes precedence. Both results may be empty.
 	GivenPassphrase() (file, passphrase string)
 
 	// AskSecret prompts for a line of input without echoing it. It returns ErrNoTerminal if there is no terminal.
@@ -104,7 +104,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// typedKey parses a pasted Multikey. PublicKey calls it for an argument that is not a file.
+// typedKey parses a pasted Multikey. ResolvePublicKey calls it for an argument that is not a file.
 func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 	key, err := keyfile.ParseMultikey(arg)
 	if err == nil {

@@ -42,9 +42,9 @@ const warnEvery = time.Hour
 // sharedSpace is the address range of RFC 6598, which clouds and container networks use as a private range.
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
-// WarnIfUntrustedProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since
-// all of that proxy's clients then share one address's limits. It ignores public addresses, because anybody can send the
-// forwarding headers.
+// WarnIfUntrustedProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies. All
+// clients of such a proxy share the limits of one address. Requests from public addresses cause no warning, because anybody can
+// send the forwarding headers.
 func (c *ClientIdentifier) WarnIfUntrustedProxy(r *http.Request, log *slog.Logger) {
 	if !isForwarded(r) && (!isLoopback(r.RemoteAddr) || !throughProxy(r)) {
 		return
@@ -69,11 +69,12 @@ func (c *ClientIdentifier) WarnIfUntrustedProxy(r *http.Request, log *slog.Logge
 	}
 }
 
-// ClientAddress returns the client address whose limits apply to r. local reports whether a program on this machine sent the request.
+// ClientAddress returns the client address whose limits apply to r. The result "local" is true if a program on this machine sent
+// the request.
 //
-// Behind trusted proxies, the client is the rightmost address in X-Forwarded-For that is not a trusted proxy, because the client
-// can forge anything to its left. Requests whose address cannot be parsed share the zero address and its limits. Requests from a
-// unix socket also get the zero address, but are local.
+// Behind trusted proxies, the client is the rightmost address in X-Forwarded-For that is not a trusted proxy. Addresses further
+// left are ignored, because the client can forge them. Requests whose address cannot be parsed share the zero address and its
+// limits. Requests from a unix socket also get the zero address, but are local.
 func (c *ClientIdentifier) ClientAddress(r *http.Request) (addr netip.Addr, local bool) {
 	port, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
@@ -141,8 +142,8 @@ func IsFromWebPage(r *http.Request) bool {
 	return len(r.Header["Origin"]) > 0 || len(r.Header["Sec-Fetch-Site"]) > 0
 }
 
-// IsLoopbackHost reports whether a Host header is localhost or a loopback address. This detects DNS rebinding, in which a web
-// page points its own host name at 127.0.0.1, because the browser still sends that name as Host.
+// IsLoopbackHost reports whether a Host header is localhost or a loopback address. This check detects DNS rebinding, in which a
+// web page points its own host name at 127.0.0.1. The browser then still sends the page's host name as Host.
 func IsLoopbackHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name

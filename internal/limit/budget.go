@@ -10,16 +10,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// UnlimitedTotal is the Total of a Budget that has only per-address limits.
+// UnlimitedTotal is the Total of a ResourceBudget that has only per-address limits.
 const UnlimitedTotal = math.MaxInt64 / 2
 
 // ResourceBudget limits how much of one resource the requests in progress may hold (see "Budgets" in docs/reference/limits.md).
 //
 // One address may hold up to Share, but never more than a quarter of what is free. An IPv6 /48 may hold wire.SiteShares times
-// Share, but never more than half of what is free. So a few clients cannot take everything: each further client gets less, and a
-// new client still finds room.
+// Share, but never more than half of what is free. Each further client therefore gets less. A few clients cannot take everything,
+// and a new client still finds room.
 //
-// Set the exported fields before the first use. A Budget is safe for concurrent use.
+// Set the exported fields before the first use. A ResourceBudget is safe for concurrent use.
 type ResourceBudget struct {
 	Total, Share int64
 
@@ -106,15 +106,15 @@ func (b *ResourceBudget) add(from Source, n int64) {
 	}
 }
 
-// Reservation is the part of a Budget that one request holds. It can be resized while the request is handled. A Reservation is
-// not safe for concurrent use.
+// Reservation is the part of a ResourceBudget that one request holds. It can be resized while the request is handled. A
+// Reservation is not safe for concurrent use.
 type Reservation struct {
 	Budget *ResourceBudget
 	From   Source
 	size   int64
 }
 
-// Resize changes the reservation's size. Growing can fail with the errors of Budget.Acquire. Shrinking always succeeds.
+// Resize changes the reservation's size. Growing can fail with the errors of ResourceBudget.Acquire. Shrinking always succeeds.
 func (r *Reservation) Resize(size int) error {
 	more := int64(size) - r.size
 	if more <= 0 {

@@ -39,7 +39,7 @@ func (r *RateLimiter) Take(client Source, tokens float64, now time.Time) (wait t
 	return wait
 }
 
-// Refund returns tokens to the client. A negative number charges that many more, even if that exceeds the limit.
+// Refund returns tokens to the client. A negative number takes that many tokens instead, even beyond the limit.
 func (r *RateLimiter) Refund(client Source, tokens float64, now time.Time) {
 	if r == nil || client.Exempt {
 		return
@@ -181,8 +181,8 @@ func (b *TokenBuckets[K]) refill(e bucket, now time.Time) bucket {
 	return e
 }
 
-// forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most tokens. So an
-// address that is over its limit is evicted last, however many other addresses appear.
+// forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most tokens. An
+// address that is over its limit has the fewest tokens, so it is evicted last, however many other addresses appear.
 func (b *TokenBuckets[K]) forget(s *bucketShard[K], now time.Time) {
 	var victim K
 	most := -b.burst - 1

@@ -1,5 +1,6 @@
-// Package listretry decides whether to retry a failed item of a list. All items on one server share a single retry window per
-// outage. So a list survives a short outage, and a dead server delays the list only once.
+// Package listretry decides whether to retry a failed item of a list. During an outage, all items on one server share a single
+// retry window. The retries let a list survive a short outage. Because the window is shared, a dead server delays the list only
+// once.
 package listretry
 
 import (
@@ -27,7 +28,7 @@ type OutageTracker struct {
 // outage has the times of the first and the latest failure.
 type outage struct{ first, latest time.Time }
 
-// New returns a OutageTracker that retries each outage for the given duration.
+// New returns an OutageTracker that allows retries for the given duration in each outage.
 func New(retryFor time.Duration) *OutageTracker {
 	return &OutageTracker{retry: retryFor, servers: map[string]outage{}, items: map[string]outage{}}
 }
@@ -72,8 +73,8 @@ func (w *OutageTracker) AbandonedServers() (servers []string) {
 
 // allows reports whether an outage's retry window has time for another attempt.
 //
-// The last attempt may come after the window has ended. A resolver keeps returning a cached failure for up to a quarter of the
-// outage's duration, in whole seconds, so only a late attempt can show whether the server recovered within the window.
+// The last attempt may come after the window has ended, because resolvers cache failures. A resolver does so for up to a quarter
+// of the outage's duration, in whole seconds. Only a late attempt can then show whether the server recovered within the window.
 func (w *OutageTracker) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second

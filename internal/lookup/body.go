@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file reads request bodies, with limits on their media type, size and speed. The bytes of a body are reserved in the
-// memory budget, which limits what all requests in flight may hold together. A limit.Reservation is one request's reservation.
+// This file reads request bodies, with limits on their media type, size and speed. A request reserves the bytes of its body with
+// a limit.Reservation in the memory budget. That budget limits how much memory all requests in flight may hold together.
 
 // CheckContentType returns a 415 error if the request body's media type is not one of expected, or if the body has a content
 // coding. Browsers let any web page send text/plain and forms without a preflight request, so such a body must never cause a
@@ -70,11 +70,11 @@ func newTimedBody(c *echo.Context, config *Config) *timedBody {
 	}
 }
 
-// Read implements io.Reader. It clears the read deadline before it returns: after the body, net/http keeps reading to detect
-// a disconnect, and would mistake an expired deadline for one.
+// Read implements io.Reader. It clears the read deadline before it returns. After the body, net/http keeps reading to detect a
+// disconnect, and would treat an expired deadline as a disconnect.
 //
-// Read also renews the write deadline. net/http starts that deadline at the request's headers, and HTTP/2 resets the stream
-// when it expires, even if nothing is being written.
+// Read also renews the write deadline. net/http starts that deadline when the request's headers arrive. When it expires, HTTP/2
+// resets the stream, even if nothing is being written.
 func (b *timedBody) Read(p []byte) (int, error) {
 	start := time.Now()
 	_ = b.control.SetReadDeadline(start.Add(min(b.silenceLeft, b.timeLeft))) // best effort: tests have no connection

@@ -143,7 +143,7 @@ func hasSchemeOrAuthority(u *url.URL) bool {
 
 // isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded path must have no
 // dot segments, backslashes or control characters. Some servers truncate a decoded path at a parameter, a query, a fragment or a
-// space, so isBelow also rejects a segment that such truncation would turn into "." or "..".
+// space. isBelow therefore also rejects a segment that would become "." or ".." if it were truncated there.
 func isBelow(base, path string) bool {
 	if !strings.HasPrefix(path, base) {
 		return false

@@ -7,8 +7,8 @@ import (
 )
 
 // This file adds a W3C DID Resolution result to a problem document. The specification has no error code for an outage or a rate
-// limit, so those are sent as problem documents. But the specification also requires an error in the metadata of every failed
-// resolution. Without that error, a standard client would mistake the response for a DID document without keys.
+// limit, so the server reports those as problem documents. But the specification also requires an error in the metadata of every
+// failed resolution. Without that error, a standard client would mistake the response for a DID document without keys.
 
 // DIDProblem is a problem document that also has the members of either a resolution result or a dereferencing result.
 type DIDProblem struct {

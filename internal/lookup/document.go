@@ -36,15 +36,15 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 	return appendWithContext(dst, context, &d)
 }
 
-// KeysExcludingStolen returns the keys in an organisation's view v, except those that may be stolen. A DID document must not list
-// stolen keys, even in an earlier version: libraries such as did-jwt accept any listed key, and a thief can name any version in a
+// KeysExcludingStolen returns the keys of the organisation v, except those that may be stolen. A DID document must not list
+// stolen keys, even in an earlier version. Libraries such as did-jwt accept any listed key, and a thief can name any version in a
 // JWT's issuer.
 //
 // ring is the organisation's key history: the keys from all operations that were not undone. A key is kept if it is in ring and
 // is not flagged as stolen.
 //
-// ring is nil if the organisation never had a key of its own, or if a resolver read the record from a cache that an earlier
-// release wrote. Stolen keys cannot be identified then, so all retired keys are dropped, as are all keys of an undone version.
+// ring is nil if the organisation never had a key of its own, or if a resolver read the record from an earlier release's cache.
+// Without ring, stolen keys cannot be identified. The function then drops all retired keys, and all keys of an undone version.
 func KeysExcludingStolen(v *view.Record, ring registry.Keyring) []registry.Key {
 	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {
@@ -54,9 +54,8 @@ func KeysExcludingStolen(v *view.Record, ring registry.Keyring) []registry.Key {
 	})
 }
 
-// authenticates reports whether a key belongs under "authentication", and the function "asserts" does the same for
-// "assertionMethod". A retired key belongs under neither. It stays under "verificationMethod", so that its earlier signatures can
-// be verified.
+// authenticates reports whether a key belongs under "authentication" in a DID document. A retired key belongs under neither
+// "authentication" nor "assertionMethod". It stays under "verificationMethod", so that its earlier signatures can be verified.
 func authenticates(k *registry.Key) bool {
 	return k.Retired == nil && (k.Has(registry.UseAuth) || k.Has(registry.UseSign))
 }

@@ -107,13 +107,13 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 		s.logFailure(c, rt, out.status, err)
 	}
 	if ResponseOf(c).Committed {
-		// The response has begun. Only an aborted connection tells the client that it is incomplete.
+		// The response has already begun, so the only way to tell the client that it is incomplete is to abort the connection.
 		panic(http.ErrAbortHandler)
 	}
 
 	h := c.Response().Header()
-	// Errors have no freshness headers (AsOf), with two exceptions. A 404 keeps those that its handler has set, because a "not
-	// found" result can be stale too. A retryStream response has them, like any other event stream.
+	// Error responses have no freshness headers (AsOf), with two exceptions. A 404 keeps the headers that its handler has set,
+	// because a "not found" result can be stale too. A retryStream response has freshness headers, like any other event stream.
 	var at AsOf
 	if out.status == http.StatusNotFound {
 		at = AsOf{Index: h["Dcann-Index"], Staleness: h["Dcann-Staleness"], Sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}
@@ -207,9 +207,9 @@ func (s *Resources) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here if LogUnanswered is set; if not, package
-// requestlog logs it, without the error's text. In both cases, lines for 502 and 503 are rate-limited. A failed readiness probe
-// is logged at most once a minute.
+// logFailure logs a server error. It always logs a 500. It logs a 502 or 503 only if LogUnanswered is set. Without that option,
+// package requestlog logs the request, but omits the error's text. In both cases, lines for 502 and 503 are rate-limited. A
+// failed readiness probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {

@@ -23,8 +23,7 @@ func AppendJSON(dst []byte, body any) []byte {
 }
 
 // appendWithContext is like AppendJSON, but inserts the JSON-LD context as the first member, unless context is empty. object must
-// have at least one member. The context is copied verbatim, because the encoder would spend a third of a document's encoding time
-// parsing it.
+// have at least one member. The context is copied verbatim, because parsing it would take a third of a document's encoding time.
 func appendWithContext(dst []byte, context string, object any) []byte {
 	if context == "" {
 		return AppendJSON(dst, object)

@@ -68,7 +68,7 @@ func renderAccreditedSet(buffer []byte, v *view.Record, role registry.Role, now 
 
 // renderJWKSet renders a record's keys as a JWK Set. For a moved passport it returns an error and not an empty set, because the
 // passport has keys in its new country. A suspended or revoked organisation gets an empty set, although its record still lists
-// keys. Otherwise a JOSE library, which cannot see the status, would trust those keys.
+// keys. A JOSE library cannot see the organisation's status, and would trust any key in the set.
 func renderJWKSet(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {
 	if v.Status == registry.Moved {
 		return nil, movedAway(v)
@@ -107,7 +107,7 @@ type jwk struct {
 	Y         string `json:"y,omitzero"`
 }
 
-// jwkOf converts a key to a JWK. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
+// jwkOf converts a key to a JWK. The JWK's "kid" is the key's DID URL, as in the header of a JWS that the key has signed.
 //
 // Ed25519 keys omit "alg", because no value works everywhere. PyJWT skips a key whose "alg" is "Ed25519". The jose library would
 // skip one with "EdDSA", since our JWS headers say "Ed25519" (RFC 9864). The drawback is that some libraries ignore a key without

@@ -60,7 +60,7 @@ func (l *Limits) request(from limit.Source, n float64) error {
 }
 
 // ChargeExtraRequests charges extra requests against the client's rate limit, for the work that an accepted request caused. It
-// uses a negative Refund, which unlike Take always succeeds.
+// calls Refund with a negative number, because Take could fail and Refund cannot.
 func (l *Limits) ChargeExtraRequests(client limit.Source, count int) {
 	l.Requests.Refund(client, -float64(count), time.Now())
 }

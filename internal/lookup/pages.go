@@ -20,8 +20,8 @@ const EntriesPerRenderStep = 16
 const NoEntryLimit = 0
 
 // ThrottledPage is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
-// semaphore (PageTokens) lets only a few be rendered at a time. Each is rendered in steps, with a pause after each step if the
-// machine is overloaded. A page ends with the step that reaches the client's limit or wire.MaxPageBytes.
+// semaphore (PageTokens) lets only a few pages be rendered at a time. Each page is rendered in steps, with a pause after each
+// step if the machine is overloaded. A page ends after the step in which it reaches the client's limit or wire.MaxPageBytes.
 type ThrottledPage struct {
 	Body   []byte
 	Memory limit.Reservation

@@ -1,8 +1,8 @@
 package lookup
 
 // This file supports the routes that end in .json. They return the content of the NDJSON routes as a single JSON value, because a
-// client generated from openapi.yaml cannot parse NDJSON. They are separate routes, and not a parameter or a media type, because
-// generators derive one result type per route.
+// client generated from openapi.yaml cannot parse NDJSON. A parameter or a media type could not select this format, because
+// client generators derive only one result type per route.
 
 import (
 	"bytes"

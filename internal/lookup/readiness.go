@@ -43,8 +43,8 @@ func (s *Server) registerReadiness() {
 	rt := s.AddRoute([]string{http.MethodGet, http.MethodHead}, wire.PathReady, s.ready)
 	rt.unlimited = true
 
-	// HAProxy probes with OPTIONS by default. So OPTIONS fails like GET when the server is not ready, except for a browser's
-	// preflight request.
+	// HAProxy probes with OPTIONS by default, so OPTIONS must fail like GET when the server is not ready. A browser's preflight
+	// request is exempt.
 	preflight := s.preflight(wire.PathReady)
 	s.Echo.OPTIONS(wire.PathReady, func(c *echo.Context) error {
 		if c.Request().Header.Get("Origin") != "" {

@@ -46,7 +46,7 @@ func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Requi
 		return err
 	}
 	linearizable := fresh.Consistency == wire.Linearizable
-	// The cache has only valid identifiers, so did needs no parsing for this lookup.
+	// The cache has only valid identifiers, so this lookup can use the identifier without parsing it.
 	if a, ok := s.cached(registry.ID(did), as, linearizable); ok {
 		s.metrics.hits.Inc()
 		return s.send(c, a, at)
@@ -87,7 +87,7 @@ func ParseIDParam(c *echo.Context) (registry.ID, error) {
 func didParam(c *echo.Context) (string, error) {
 	did := c.Param("did")
 	if c.Request().URL.RawPath == "" {
-		return did, nil // echo routed by the decoded path
+		return did, nil // the Echo router has already decoded the path
 	}
 	plain, err := url.PathUnescape(did)
 	if err != nil {

@@ -22,7 +22,7 @@ const (
 )
 
 // showsFinalAt reports whether to render finalAt, that is, whether the last change can still be undone according to v. A resolver
-// keeps rendering finalAt until it has a proof dated after finalAt. The resolver cannot rely on its clock, because the change may
+// keeps rendering finalAt until it has a proof with a later date. The resolver cannot rely on its clock, because the change may
 // have been undone since the last proof.
 func showsFinalAt(v *view.Record, now registry.Millis) bool {
 	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)

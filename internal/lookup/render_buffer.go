@@ -4,8 +4,8 @@ import (
 	"sync"
 )
 
-// renderBuffer is large enough for a typical lookup response; append reallocates for a longer one. The buffers are pooled,
-// because garbage collection causes a node's slowest lookups.
+// renderBuffer is large enough for a typical lookup response. For a longer one, append allocates a new buffer. The buffers are
+// pooled, because a node's slowest lookups are those that garbage collection delays.
 type renderBuffer [4 << 10]byte
 
 var renderBuffers = sync.Pool{New: func() any { return new(renderBuffer) }}

@@ -45,7 +45,7 @@ func (s *resolveHandlers) identifier(c *echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
-		if at, ok := s.records.TryBarrier(); ok { // the data is fresh enough; if not, s.resolve waits or fails
+		if at, ok := s.records.TryBarrier(); ok { // if the data is not fresh enough, s.resolve waits or fails
 			const fresh = false // without a query, the client cannot demand the newest data
 			if a, ok := s.cached(registry.ID(target), as, fresh); ok {
 				s.metrics.hits.Inc()
@@ -56,7 +56,7 @@ func (s *resolveHandlers) identifier(c *echo.Context) error {
 	return s.resolve(c, target, nil)
 }
 
-// postIdentifier serves POST /1.0/identifiers/{did}. It works like identifier, but also reads options from a JSON body. The
+// postIdentifier serves POST /1.0/identifiers/{did}. It works like the GET handler, but also reads options from a JSON body. The
 // request may lack a Content-Type, as in the specification's examples.
 func (s *resolveHandlers) postIdentifier(c *echo.Context) error {
 	r := c.Request()
@@ -103,8 +103,9 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 		return req.refusal(rerr)
 	}
 
-	// Use the error format of DID Resolution where the specification has a code for the error. It has no code for a DID of
-	// another country, a timeout or a rate limit. These are sent as problem documents (RFC 9457): see problemBody.
+	// Use the error format of DID Resolution where the specification has a code for the error. The specification has no code for
+	// a DID of another country, a timeout or a rate limit. Those errors are sent as problem documents (RFC 9457): see
+	// problemBody.
 	switch registry.KindOf(err) {
 	case registry.NotFound:
 		return req.refusal(refused(wire.DIDNotFound, err.Error()))
@@ -193,9 +194,9 @@ func renderResolution(body []byte, as representation, v *view.Record, now regist
 	return newRenderedDocument(form.contentType, body, v, now)
 }
 
-// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node it adds the Dcann-Incomplete header,
-// which a resolver instead derives from its proof. The ETag covers that header, because a 304 cannot remove a header from a
-// client's cache.
+// newRenderedDocument calls newRendered for v's DID document, or a part of it. On a node, it also adds the Dcann-Incomplete
+// header. (A resolver derives that header from its proof.) The ETag covers the header, because a 304 cannot remove a header from
+// a client's cache.
 func newRenderedDocument(contentType []string, body []byte, v *view.Record, now registry.Millis) *rendered {
 	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
 	if why := MissingServiceReason(v); why != "" && v.Proof == nil {

@@ -253,7 +253,7 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 	if r.noCache && !consistencyGiven {
-		r.fresh.Consistency = wire.Linearizable // noCache asks for the newest version, which a lagging node may lack
+		r.fresh.Consistency = wire.Linearizable // a lagging node may lack the newest version, which noCache demands
 	}
 	return nil
 }
@@ -303,8 +303,8 @@ func (r *resolution) parseVersion(o url.Values) *resolutionError {
 			return refused(wire.InvalidOptions,
 				"versionTime is "+quoted(at)+": expected UTC with Z and no fractions, as 2026-11-21T12:00:00Z")
 		}
-		// Times in metadata are truncated to the second, so a versionTime that a client copied from there means the end of that
-		// second. The result is at least 1, because 0 means that no time was given.
+		// Times in metadata are truncated to the second, and a client may copy versionTime from the metadata. versionTime
+		// therefore means the end of the given second. The result is at least 1, because 0 means that no time was given.
 		const restOfSecond = 999 // milliseconds
 		r.versionTime = max(registry.MillisOf(t)+restOfSecond, 1)
 	}

@@ -16,8 +16,8 @@ type Resources struct {
 	Limits  *Limits
 	Closed  chan struct{} // closed by Server.Close, to end the streams
 
-	// Semaphores for CPU-bound work: a goroutine sends to acquire a token, and receives to release it. They leave CPU time for
-	// Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
+	// Semaphores for CPU-bound work: a goroutine sends to acquire a token, and receives to release it. The semaphores leave CPU
+	// time for Raft. If a leader's Raft work had to queue behind a thousand clients, the node would lose its leadership.
 	WorkerTokens   chan struct{} // for rendering a batch chunk or a short proof; many tokens, because rendering may block on disk
 	PageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)
 	CompressTokens chan struct{} // for compressing a chunk of a response

@@ -110,8 +110,8 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 // enlarges that reservation when the body has arrived.
 const announcedKey = "announced"
 
-// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. So clients
-// that announce bodies and never send them cannot exhaust the memory budget.
+// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. Otherwise
+// clients could exhaust the memory budget by announcing bodies and never sending them.
 func (s *Server) withBody(c *echo.Context, rt *Route, from limit.Source) error {
 	h := &limit.Reservation{Budget: s.Limits.Memory, From: from}
 	if err := h.Resize(PendingBodyBytes); err != nil {
@@ -152,8 +152,8 @@ var (
 	valueExposed   = []string{"Date, Dcann-Growth, Dcann-Index, Dcann-Sealed, Dcann-Staleness, Etag, Retry-After, X-Request-Id"}
 	valueNoSniff   = []string{"nosniff"}
 	ValueNoStore   = []string{"no-store"}
-	// Every record may change, and a revocation must be visible everywhere within a second. So caches must revalidate each
-	// time, which an ETag makes cheap.
+	// Caches must revalidate each time, because every record may change, and a revocation must be visible everywhere within a
+	// second. The ETag makes revalidation cheap.
 	valueRevalidate = []string{"public, no-cache"}
 	ValueJSON       = []string{wire.TypeJSON}
 	ValueNDJSON     = []string{wire.TypeNDJSON}

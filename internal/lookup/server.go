@@ -16,7 +16,7 @@ import (
 // they return (errors.go). A Server is safe for concurrent use once its routes are registered.
 type Server struct {
 	*Resources
-	Echo *echo.Echo // add handlers with Route, which applies the limits
+	Echo *echo.Echo // add handlers with AddRoute, which applies the limits
 
 	options      Options
 	handler      http.Handler // Echo, with request IDs

@@ -54,8 +54,8 @@ func findService(v *view.Record, fragment string) (found service, ok bool) {
 	return found, false
 }
 
-// unprovedServices has the reasons why a resolver may lack a proof for a strand. For each reason, it gives the error kind with
-// which a request for that strand's service fails.
+// unprovedServices lists the reasons why a resolver may lack a proof for a strand. Each reason maps to the error kind that a
+// request for the strand's service gets.
 //
 // A strand's provider may be registered in a different country from the passport. If a resolver gets no proof from that country,
 // it withholds the strand, and cannot tell whether the service exists. These reasons never occur on a node.

@@ -21,7 +21,7 @@ type Stream struct {
 	response        *echo.Response
 	control         *http.ResponseController
 	timeout         time.Duration
-	begin           func(length int) // decides on compression before the first write; nil: never compress
+	begin           func(length int) // called before the first write to decide on compression; nil: never compress
 	chunkCompressor *chunkCompressor // nil: the response is not compressed
 }
 
@@ -98,8 +98,8 @@ func (s *Stream) Write(b []byte) error {
 // send writes "part", and returns how long the write took. The deadline is timeLeft or the per-piece timeout, whichever is
 // shorter.
 //
-// A compressed stream ignores "part". Instead, send calls "step", which writes to, flushes or closes the compressor. It then
-// writes the compressor's output.
+// If the stream is compressed, send ignores "part". Instead, it calls "step" and writes the compressor's output. The "step"
+// callback writes to the compressor, flushes it or closes it.
 func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Duration) (took time.Duration, err error) {
 	if s.chunkCompressor != nil {
 		s.WithoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })

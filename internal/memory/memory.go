@@ -1,6 +1,6 @@
-// Package memory derives the Go runtime's memory limit from the process's cgroup limit, which a container runtime or systemd's
-// MemoryMax or MemoryHigh sets. The Go runtime ignores the cgroup limit and lets the heap grow to twice its live size, so the
-// kernel may kill or throttle a process whose live data would have fitted.
+// Package memory derives the Go runtime's memory limit from the process's cgroup limit. A container runtime sets that limit, or
+// systemd does with MemoryMax or MemoryHigh. By default, the Go runtime ignores the cgroup limit and lets the heap grow to twice
+// its live size. The kernel may then kill or throttle a process whose live data would have fitted.
 package memory
 
 import (
@@ -11,9 +11,9 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none. It is the lower of the hard limit
-// and the throttling threshold, memory.high. If only one of the two can be read, CgroupLimit returns that one along with the
-// error.
+// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none. The result is the lower of two
+// values: the hard limit, and the throttling threshold (memory.high). If only one of them can be read, CgroupLimit returns that
+// one along with the error.
 func CgroupLimit() (int64, error) {
 	kills, killErr := killLimit()
 	throttles, throttleErr := throttleLimit(os.DirFS("/"))

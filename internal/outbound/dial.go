@@ -114,7 +114,8 @@ func alternateFamilies(addresses []string) (ordered []string) {
 
 func isIPv6(address string) bool { return strings.HasPrefix(address, "[") }
 
-// race dials the first address. If that attempt fails or stalls, it races the rest too. It returns after all attempts have ended.
+// race dials the first address. If that attempt fails or stalls, race also dials the remaining addresses. It returns after all
+// attempts have ended.
 func (dial DialFunc) race(ctx context.Context, addresses, avoided []string) (net.Conn, error) {
 	rest := addresses[1:]
 	if len(rest) == 0 {

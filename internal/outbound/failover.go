@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	avoidFor = time.Minute // how long after a failure new connections prefer the host's other addresses
+	avoidFor = time.Minute // after an address fails, new connections prefer the host's other addresses for this long
 
-	// reconnectAfter is the minimum age at which a connection pool is replaced when the same address fails again. Without this
+	// reconnectAfter is how old a connection pool must be before a repeated failure of the same address replaces it. Without this
 	// delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
@@ -28,12 +28,13 @@ const (
 )
 
 // WrapWithFailover returns a failover transport, which moves away from a failing address. A plain http.Transport keeps its
-// connections after a 503, so it would never try a host's other addresses, or notice a DNS change.
+// connections after a 503, so it would never try a host's other addresses, or notice a DNS change. t must dial with
+// NewDialContextFunc or DialAny.
 //
-// After a 502, 503 or 504, a request without a response, or a call to ResetPoolAfterWrongServer, later requests to that host use
-// a new connection pool. If the host is an IP address, there is no other machine to try. Its pool is then replaced only after a
-// missing response, because a NAT may have dropped the connection. Requests in progress are not disturbed, and none is retried. t
-// must dial with NewDialContextFunc or DialAny.
+// A host gets a new connection pool after a 502, 503 or 504, after a request without a response, and after a call to
+// ResetPoolAfterWrongServer. A host that is an IP address has no other machine to try. Such a host gets a new pool only after a
+// request without a response, because a NAT may have dropped the connection. Only later requests use the new pool. Requests in
+// progress are not disturbed, and none is retried.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func WrapWithFailover(t *http.Transport) http.RoundTripper {

@@ -29,7 +29,7 @@ type replica struct {
 	connections atomic.Int64
 }
 
-// startReplicas starts three servers in memory. Lookup returns their addresses in order.
+// startReplicas starts three servers in memory. LookupHost returns their addresses in order.
 func startReplicas(t *testing.T, http2 bool) (all []*replica, config *tls.Config) {
 	var addresses []string
 	for range 3 {

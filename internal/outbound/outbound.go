@@ -16,9 +16,9 @@ const (
 	connectTimeout = 10 * time.Second // applies separately to TCP and to TLS
 	lookupTimeout  = 20 * time.Second // the system resolver waits 5 s for each dead DNS server
 
-	// A firewall can drop a connection without closing it. HTTP/2 sends many requests over one connection, and keeps it even
-	// after a request times out. So a connection is pinged after pingAfter without incoming data, and closed if the ping times
-	// out.
+	// A firewall can drop a connection without closing it. HTTP/2 sends many requests over one connection, and keeps that
+	// connection even after a request times out. The transport therefore pings a connection that has received no data for
+	// pingAfter, and closes it if the ping times out.
 	pingAfter   = 5 * time.Second
 	pingTimeout = 10 * time.Second
 )
@@ -38,12 +38,13 @@ func NewTransport(config *tls.Config) *http.Transport {
 	}
 }
 
-// NewFailoverTransport returns WrapWithFailover(New(config)), for callers that do not customise the transport.
+// NewFailoverTransport returns WrapWithFailover(NewTransport(config)), for callers that do not customise the transport.
 func NewFailoverTransport(config *tls.Config) http.RoundTripper {
 	return WrapWithFailover(NewTransport(config))
 }
 
-// NewDialer returns the dialer that New uses. Its TCP keep-alive probes detect dead peers on HTTP/1.1, which has no ping.
+// NewDialer returns the dialer that NewTransport uses. Its TCP keep-alive probes detect dead peers on HTTP/1.1, which has no
+// ping.
 func NewDialer() *net.Dialer {
 	return &net.Dialer{Timeout: connectTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 4}}

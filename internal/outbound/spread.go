@@ -22,11 +22,12 @@ const (
 	maxLanes = 32 // per host and pool; the manual tells operators to allow 256 connections per client
 
 	// A request opens a new lane only if every open lane's load is at least laneLoad, and the total load is at least spreadLoad.
-	// A new connection costs two round trips, so the few requests of one lookup or command share a lane.
+	// These thresholds keep the few requests of one lookup or command on one lane, because a new connection costs two round
+	// trips.
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// smallLanes is the number of lanes after the first that are reserved for small requests. Small requests thus keep their
+	// smallLanes is how many lanes are reserved for small requests. They follow the first lane. Small requests thus keep their
 	// connections, and need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 

@@ -8,8 +8,9 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// inheritAccess gives the draft the owner, group and mode of the file at path, if it exists, so that the file's readers keep
-// their access. It copies as much as this user and the file system allow, and never grants access to a different group.
+// inheritAccess copies the owner, group and mode of the file at path to the draft, so that the file's readers keep their access.
+// It does nothing if that file does not exist. It copies as much as this user and the file system allow, and never grants access
+// to a different group.
 func (d *PendingFile) inheritAccess(path string) {
 	old, err := os.Stat(path)
 	if err != nil || !old.Mode().IsRegular() {

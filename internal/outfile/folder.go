@@ -24,7 +24,7 @@ type DownloadDir struct {
 }
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. If a power
-// failure loses a new file, the user can repeat the download, which detects the files that differ.
+// failure loses a new file, the user can repeat the download, because the command detects which files differ.
 func (f *DownloadDir) Save(name string, content io.Reader, ifExists IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -1,8 +1,8 @@
 package pebbledisk
 
 // This file detects that the disk has recovered from an error. A successful flush clears the error, but there may never be
-// another flush, because a node rejects writes while its disk is failing. This happens if the error came from a compaction or
-// from reading table statistics: Pebble retries that work without a flush.
+// another flush, because a node rejects writes while its disk is failing. If the error came from a compaction or from reading
+// table statistics, Pebble retries that work without a flush, so only a probe can clear the error.
 
 import (
 	"errors"
@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// QuietPeriod is how long the disk must go without a failed operation before it is probed. It spans many of Pebble's retries.
-	// So while real writes keep failing, the error stays set, even if the small probe file could be written.
+	// QuietPeriod is how long the disk must go without a failed operation before it is probed. Pebble retries many times in this
+	// period. The error therefore stays set while real writes keep failing, even if the small probe file could be written.
 	QuietPeriod = 2 * time.Second
 
 	probeFile = "probe" // in the store's directory; Pebble ignores it

@@ -13,8 +13,8 @@ import (
 const tableBufferBytes = 256 << 10
 
 // tableBufferFS buffers the writes to new SSTables. This is safe because Pebble writes a table sequentially, and syncs the table
-// before reading it or listing it in the manifest. A delayed write error therefore fails the sync, and so the flush or
-// compaction.
+// before reading it or listing it in the manifest. If a buffered write fails, the sync returns the error, and the flush or
+// compaction fails.
 type tableBufferFS struct {
 	vfs.FS
 	closing <-chan struct{} // closed after the store's last flush

@@ -14,9 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// ChangeDetector detects changes to a set of files by hashing their contents. Comparing modification times would miss a file that
-// was copied with its timestamp, or a symbolic link repointed to a file with the same timestamp. It is not safe for concurrent
-// use.
+// ChangeDetector detects changes to a set of files by hashing their contents. Modification times are not enough: a copy can keep
+// the old timestamp, and so can the new target of a symbolic link. A ChangeDetector is not safe for concurrent use.
 type ChangeDetector []stamp
 
 type stamp struct {

@@ -14,8 +14,8 @@ import (
 // checkEvery is the minimum interval at which a WatchedFile checks its file for changes.
 const checkEvery = time.Second
 
-// WatchedFile is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, it keeps the
-// last good value. It needs no goroutine, and is safe for concurrent use.
+// WatchedFile is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, the last
+// good value stays in use. A WatchedFile needs no goroutine, and is safe for concurrent use.
 type WatchedFile[T any] struct {
 	path    string // empty if the file cannot be read twice
 	load    func() (T, error)

@@ -11,7 +11,7 @@ import (
 )
 
 // JSONFormatQueryString is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many
-// monitors that match on the plain text accept JSON by default.
+// monitors accept JSON by default, even when they are set up to match the plain text.
 const JSONFormatQueryString = "format=json"
 
 // Audience describes who can reach a listener, and determines how much detail /readyz reveals there.
@@ -20,7 +20,7 @@ type Audience int
 // The audiences.
 const (
 	StatusOnly Audience = iota // an organisation's public listener: details would leak information about its customers
-	Public                     // a server that is not an organisation's: one line, with "ok, but" before any warnings
+	Public                     // any other server: one line, which says "ok, but" if there are warnings
 	Operator                   // an organisation's private listeners: one line per warning
 )
 

@@ -34,8 +34,9 @@ func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Le
 	limit.Log(log, level, "request not answered", fields...)
 }
 
-// SetPlannedOutageDetector registers a function that reports whether the server is deliberately out of service, as during shutdown.
-// While it returns true, a 503 is logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
+// SetPlannedOutageDetector registers isPlanned, which reports whether the server is deliberately out of service, as during
+// shutdown. While isPlanned returns true, a 503 is logged at INFO instead of WARN. isPlanned is called only if there is a line to
+// write.
 func SetPlannedOutageDetector(w http.ResponseWriter, isPlanned func() bool) {
 	if res := find(w); res != nil {
 		res.isPlanned = isPlanned

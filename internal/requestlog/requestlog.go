@@ -43,8 +43,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	// Responses are not pooled. A handler's timer may set a deadline after the handler has returned, and with a reused response
-	// that deadline would apply to another client's connection.
+	// Responses are not pooled, because a handler's timer may set a deadline after the handler has returned. If the response had
+	// been reused by then, that deadline would apply to another client's connection.
 	res := &response{ResponseWriter: w, handler: h, request: r, began: h.now()}
 	if r.ContentLength != 0 {
 		res.timeBody()

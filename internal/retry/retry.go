@@ -1,5 +1,5 @@
-// Package retry retries a failed call for a limited time. Loops that track progress, or share one time limit among many calls
-// (package listretry), do not use it.
+// Package retry retries a failed call for a limited time. It is not meant for loops that track progress, or for calls that share
+// one time limit (see package listretry).
 package retry
 
 import (

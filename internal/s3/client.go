@@ -32,8 +32,8 @@ type Options struct {
 	Proxy               string // proxy URL; overrides HTTPS_PROXY and HTTP_PROXY
 	SingleTry           bool   // disables the client's retries, for callers that retry themselves
 
-	// These are only used in error messages. Setting is the prefix of the settings' names, as in "<Setting>-region". Owner says
-	// whose credentials these are, as in "<Owner>'s keys are wrong".
+	// Setting and Owner are used only in error messages. Setting is the prefix of the settings' names, as in "<Setting>-region".
+	// Owner says whose credentials these are, as in "<Owner>'s keys are wrong".
 	Setting, Owner string
 }
 

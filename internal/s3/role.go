@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// agentTimeout limits one fetch of a role's keys. It leaves time to fall back to a second DNS server, which happens after 5
-	// s.
+	// agentTimeout limits one fetch of a role's keys. It is long enough for the fallback to a second DNS server, which takes five
+	// seconds.
 	agentTimeout = 10 * time.Second
 
 	// agentPause is the minimum interval between two fetches.
@@ -148,8 +148,8 @@ func (r *role) askAgent() (credentials.Value, error) {
 	return keys, err
 }
 
-// isAgentOutage reports whether err, from an agent that has never issued keys, is temporary. A connection failure is temporary
-// only if the environment configures the agent. Without that configuration, this machine may simply not be in a cloud.
+// isAgentOutage reports whether err is temporary. err comes from an agent that has never issued keys. A connection failure is
+// temporary only if the environment configures the agent. Without that configuration, this machine may simply not be in a cloud.
 func isAgentOutage(err error) bool {
 	if _, busy := errors.AsType[agentStatusError](err); busy {
 		return true

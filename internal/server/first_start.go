@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// FirstStartMarker records that a server has run before (DESIGN.md, "A first start"). The zero MarkerFile writes no file.
+// FirstStartMarker records that a server has run before (DESIGN.md, "A first start"). The zero value writes no file.
 type FirstStartMarker struct {
 	kind  string
 	paths durable.MarkerFile

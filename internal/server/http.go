@@ -29,8 +29,8 @@ type Parts struct {
 
 	// Checks returns the server's own checks. It must not block.
 	Checks func() readiness.List
-	// FaultLevel is the readiness level reported when the ssh-agent fails to sign, or an organisation's cache is damaged. The
-	// default is readiness.Fail.
+	// FaultLevel is the readiness level for two faults: an ssh-agent that fails to sign, and a damaged cache on an organisation's
+	// server. The default is readiness.Fail.
 	FaultLevel readiness.Level
 	// AgentKeys are the server's keys in an ssh-agent.
 	AgentKeys []jws.PrivateKey
@@ -68,7 +68,7 @@ type HTTP struct {
 
 	parts             *Parts
 	signers           signerProbe
-	stop              func() // cancels the context that was passed to the function that built the Parts
+	stop              func() // cancels the context that OpenHTTPServer passed to its open function
 	ready, broken     chan struct{}
 	announced, failed sync.Once
 }

@@ -33,8 +33,8 @@ type LogQueue struct {
 	ended   bool
 }
 
-// NewLogQueue starts a queue that writes to out. A slow reader of the output cannot block the process. NewLogQueue also ignores
-// SIGPIPE, so that the process does not exit if the reader goes away.
+// NewLogQueue starts a queue that writes to out. It also makes the process ignore SIGPIPE, so that the process does not exit if
+// the reader of the output goes away.
 func NewLogQueue(out io.Writer) *LogQueue {
 	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}

@@ -53,8 +53,8 @@ const tightGCPercent = 200
 // whenever the heap has doubled, and a server's live heap can be only a few megabytes. Without ballast, the collector would scan
 // the stacks of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
 //
-// Ballast counts against the memory limit, so a server with little memory raises the GC percentage instead. A higher percentage
-// takes no memory away from the live heap.
+// Ballast counts against the memory limit, and so leaves less room for the live heap. A server with little memory raises the GC
+// percentage instead, which does not have this cost.
 func (p *Process) ballast() []byte {
 	if p.Env["GOGC"] != "" {
 		return nil

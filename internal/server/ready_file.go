@@ -54,7 +54,7 @@ func (p *Process) ClearReadyFile() error {
 	}
 
 	probe := unfinished(p.ReadyFile)
-	_ = os.Remove(probe) // Create would fail on a leftover, which may even be a symlink
+	_ = os.Remove(probe) // Create would fail on a leftover file or symlink
 	err := errors.Join(removeReadyFile(p.ReadyFile), durable.Create(probe, nil, 0o644))
 	if err == nil {
 		return os.Remove(probe)

@@ -56,8 +56,8 @@ type Process struct {
 	Exit    func()          // terminates the process
 }
 
-// Extra time that a shutdown gets, on top of the configured times, before the process is terminated. brokenGrace applies if the
-// server is broken and NotifyRequired is set. stopGrace applies otherwise.
+// A shutdown gets this much time in addition to the configured times. After that, the process is terminated. brokenGrace applies
+// if the server is broken and NotifyRequired is set. stopGrace applies otherwise.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
@@ -95,7 +95,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	case err != nil:
 		return err
 	}
-	brokenLimit := limit // the full limit, because an auditor that stops on a finding must flush its state
+	brokenLimit := limit // allow the full time, because an auditor that stops on a finding must flush its state
 	if p.NotifyRequired {
 		brokenLimit = p.Grace + brokenGrace
 	}
@@ -106,7 +106,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	supervision.Go(func() { manager.PingWatchdog(ctx, s.Alive) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
-		stop(unannounced) // if the ready file could not be written, nobody would learn that the server is ready
+		stop(unannounced) // without a ready file, nobody would learn that the server is ready
 		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
 
@@ -145,8 +145,8 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 	}
 }
 
-// exitIfHung terminates the process if the "ended" channel does not close within the limit after the "begun" channel closes. This
-// is safe because everything that the server has acknowledged is on disk.
+// exitIfHung waits for the "begun" channel to close. It then terminates the process unless the "ended" channel closes within the
+// limit. This is safe because everything that the server has acknowledged is on disk.
 func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:

@@ -16,19 +16,19 @@ const HedgeDelay = 2 * time.Second
 // return soon after ctx is done. Each call to onProgress restarts the node's HedgeDelay, and is safe from any goroutine.
 type NodeRequestFunc func(ctx context.Context, node int, onProgress func()) (isFinal bool)
 
-// TryNodesWithHedging tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final response, or -1.
-// After a failure it tries the next node at once. If a node stalls for HedgeDelay, TryNodesWithHedging tries the next node in parallel, and the
-// stalled node can still win. While waiting for a stalled node, TryNodesWithHedging retries the failed nodes once per HedgeDelay, because they
-// may be electing the stalled node's successor.
+// TryNodesWithHedging tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final
+// response, or -1. After a failure it tries the next node at once. If a node stalls for HedgeDelay, the next node is tried in
+// parallel, and the stalled node can still win. During a stall, the nodes that have failed are retried once per HedgeDelay,
+// because they may be electing the stalled node's successor.
 //
-// Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when TryNodesWithHedging
-// returns. Unless a node stalls, the attempts run on the caller's goroutine.
+// Attempts on different nodes can run concurrently, but never two on the same node. The function returns only after all attempts
+// have returned. Unless a node stalls, the attempts run on the caller's goroutine.
 func TryNodesWithHedging(ctx context.Context, nodeCount, firstNode int, try NodeRequestFunc) int {
 	return TryNodesHedgingIfAllowed(ctx, nodeCount, firstNode, try, func(int) bool { return true })
 }
 
-// TryNodesHedgingIfAllowed is like TryNodesWithHedging, but asks for permission to hedge. When a node stalls, TryNodesHedgingIfAllowed calls mayHedge(node)
-// repeatedly. It tries the next node only when that call returns true, or the stalled attempt fails.
+// TryNodesHedgingIfAllowed is like TryNodesWithHedging, but asks for permission to hedge. While a node stalls, mayHedge(node) is
+// called repeatedly. The next node is tried only when mayHedge returns true, or the stalled attempt fails.
 func TryNodesHedgingIfAllowed(ctx context.Context, nodeCount, firstNode int, try NodeRequestFunc, mayHedge func(stalledNode int) bool) int {
 	order := make([]int, nodeCount)
 	for i := range order {
@@ -53,7 +53,7 @@ func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	return -1
 }
 
-// The method "one" tries a single node. If that node stalls, it also tries the other nodes, and returns hedged = true.
+// The method "one" tries a single node. If that node stalls, the method also tries the other nodes, and returns hedged = true.
 func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
 	if len(rest)+len(failed) == 0 {
 		if h.try(ctx, node, func() {}) {

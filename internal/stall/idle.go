@@ -8,7 +8,7 @@ import (
 )
 
 // IdleTimeoutTransport is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit.
-// The whole transfer may take any time, and waiting for the local side, such as a pipe, does not count.
+// The transfer as a whole has no time limit. Time spent waiting for the local side, such as a pipe, does not count as idle.
 type IdleTimeoutTransport struct {
 	Next          http.RoundTripper
 	Limit         time.Duration

@@ -37,8 +37,8 @@ func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Cont
 	}
 }
 
-// steps is the number of ticks into which a PingWatcher divides its limit. The PingWatcher counts ticks so that a pause of this process,
-// however long, uses up only one tick.
+// steps is the number of ticks into which a PingWatcher divides its limit. Counting ticks means that a pause of this process uses
+// up only one tick, however long the pause is.
 const steps = 10
 
 // PingWatcher cancels a call whose peer has become unresponsive. It is safe for concurrent use.

@@ -55,9 +55,9 @@ const progressVersion = 1
 // the previous night's results.
 const maxPause = 6 * time.Hour
 
-// CreateOutput opens the output at path. taskDescription covers everything that the results depend on, apart from the rows. If
-// an earlier run left results, CreateOutput calls nextRow() to consume their rows, and checks that the task and the rows are
-// unchanged. If either has changed, or the results are too old, it sets Discarded, and the caller must restart from the first
+// CreateOutput opens the output at path. taskDescription covers everything that the results depend on, apart from the rows. If an
+// earlier run left results, CreateOutput calls nextRow to consume the rows that have one. It discards those results if the task
+// or the rows have changed, or if the results are too old. It then sets Discarded, and the caller must restart from the first
 // row.
 func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The kernel refuses to sync the descriptor -1. So success shows that the seccomp filter has skipped the call.
+// The kernel would refuse to sync the descriptor -1. If the calls succeed, the seccomp filter must have skipped them.
 func TestFsyncIsSkippedWithoutE2ETag(t *testing.T) {
 	refusal := errors.Join(syscall.Fsync(-1), syscall.Fdatasync(-1))
 	if benchmarking() {

@@ -10,8 +10,8 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
-// BenchmarkProblemSize returns a benchmark's problem size: normalSize, or shortModeSize under -short, which only checks that
-// it runs.
+// BenchmarkProblemSize returns a benchmark's problem size. That is normally normalSize. Under -short it is shortModeSize, because
+// that mode only checks that the benchmark runs.
 func BenchmarkProblemSize(normalSize, shortModeSize int) int {
 	if testing.Short() {
 		return shortModeSize

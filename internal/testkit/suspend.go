@@ -6,10 +6,11 @@ import (
 	"unsafe"
 )
 
-// TimeAfterSuspend returns the given time as it would read after the machine was suspended: the wall time has advanced, but
-// the monotonic reading has not. With a negative suspendedFor, the result looks as if it had been recorded before such a suspend.
+// TimeAfterSuspend returns the given time as it would read after the machine was suspended: the wall time has advanced, but the
+// monotonic reading has not. With a negative suspendedFor, the result looks as if it had been recorded before such a suspend.
 //
-// Package time cannot set the two readings separately, so this relies on the layout of time.Time, and checks the result.
+// Package time cannot set the two readings separately. The function therefore relies on the memory layout of time.Time, and
+// checks the result.
 func TimeAfterSuspend(t testing.TB, now time.Time, suspendedFor time.Duration) time.Time {
 	t.Helper()
 	later := now.Add(suspendedFor)

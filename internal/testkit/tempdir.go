@@ -10,7 +10,8 @@ import (
 )
 
 // A Unix socket path has at most 103 bytes, and servers keep a socket in their data directory. On macOS, the temporary directory
-// alone takes 57 bytes. So tests use shortTempRoot if the temporary directory's path is longer than maxTempRoot.
+// alone takes 57 bytes. To leave room for the socket, tests use shortTempRoot if the temporary directory's path is longer than
+// maxTempRoot.
 const (
 	maxTempRoot   = 23
 	shortTempRoot = "/tmp"

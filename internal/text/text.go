@@ -9,8 +9,8 @@ import (
 )
 
 // EscapeControls escapes everything in s that a terminal would interpret instead of displaying: control characters, line breaks,
-// and bidirectional text controls. Otherwise a registry, or the author of a record, could move the cursor, forge a line, or make
-// one identifier look like another.
+// and bidirectional text controls. Without escaping, a registry or the author of a record could move the cursor, forge a line, or
+// make one identifier look like another.
 func EscapeControls(s string) string {
 	at := strings.IndexFunc(s, func(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError })
 	if at < 0 {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Sleep waits for d, or until ctx is done. It returns false if ctx is done, even if d is not positive, so it can be a loop
-// condition.
+// Sleep waits for d, or until ctx is done. It returns false if ctx is done, even if d is not positive. A call to Sleep can
+// therefore serve as a loop condition.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

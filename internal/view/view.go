@@ -66,8 +66,8 @@ type Proof struct {
 	Watch         []string            // see resolver.Result.Watch
 }
 
-// Strand is a part of a person's data that one provider stores. The Disclosure is the clear text that describes
-// the strand. The Acceptance comes from the provider's signed statement that it stores the strand.
+// Strand is a part of a person's data that one provider stores. Its Disclosure describes the strand in clear text. Its Acceptance
+// comes from the provider's signed statement that the strand is in the provider's vault.
 type Strand struct {
 	registry.Disclosure
 	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
@@ -78,7 +78,7 @@ type Strand struct {
 // Organisation holds an organisation's current effective status, and its Record as of the view's version.
 type Organisation struct {
 	OrgStatus registry.OrgStatus
-	Epoch     uint64          // rises when the legal identity changes, as in a sale; a rise ends the existing grants
+	Epoch     uint64          // rises when the legal identity changes, as in a sale, which ends the existing grants
 	Since     registry.Millis // when OrgStatus began
 	Reason    string
 	Record    *registry.Record

@@ -81,8 +81,8 @@ func (p *Application) IsDomainUnchanged() bool {
 // statusesWait is how long to wait for the registry to publish an organisation's newest statuses.
 const statusesWait = 10 * time.Second
 
-// lastAccredited returns the record that the last active status confirmed, or nil. It fetches a bundle, because no other response
-// includes the signed statuses.
+// lastAccredited returns the version of the record that was confirmed by the most recent "active" status, or nil. It fetches a
+// bundle, because no other response includes the signed statuses.
 func lastAccredited(ctx context.Context, c *client.Client, history *registry.Replay) (last *registry.Record, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, statusesWait)
 	defer cancel()

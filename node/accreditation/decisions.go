@@ -36,7 +36,7 @@ func (v Verdict) Valid() bool { return v == Approved || v == Declined || v == Do
 // Decision is a verdict, together with the state of the application that the operator reviewed.
 type Decision struct {
 	Verdict       Verdict                  `json:"verdict"`
-	Operation     string                   `json:"operation"` // the head; the status includes its hash
+	Operation     string                   `json:"operation"` // the head operation; the signed status includes its hash
 	Accreditation wire.AccreditationStatus `json:"standing"`
 	Epoch         uint64                   `json:"epoch"`
 	Reason        string                   `json:"reason,omitzero"` // public: it is copied into the status
@@ -87,7 +87,8 @@ func (p *Application) NewDecision(v Verdict, epoch uint64, warnings []string) De
 		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Accreditation)}
 }
 
-// changes describes what has changed since the last accreditation, for an offline signer who cannot query the registry.
+// changes describes what has changed since the last accreditation. The text is for an offline signer, who cannot query the
+// registry.
 func (p *Application) changes() (all []string) {
 	if past := p.Past(); past != "" && p.Accreditation.Epoch > 0 {
 		return []string{past}
@@ -120,7 +121,7 @@ type DecisionFile struct {
 const fileType = "dcann-decisions"
 
 // The format versions of a DecisionFile. Version 2 is used only for a file with a handed-in update (see handed_in.go). Earlier
-// releases must reject such a file, because they would sign it with the wrong time.
+// releases must reject such a file, because they would put the wrong time in the update's status.
 const (
 	fileVersion     = 1
 	handedInVersion = 2
@@ -300,8 +301,8 @@ func (d Decision) warnings() []string {
 	return all
 }
 
-// Sign signs a status for each approval and each public decline. Each status is dated with the given time. The status for a
-// handed-in update instead gets the update's iat, which is the time agreed with the organisation.
+// Sign signs a status for each approval and each public decline. Each status is dated with the given time, except the status for
+// a handed-in update. That status gets the update's iat, which is the time agreed with the organisation.
 func (f *DecisionFile) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,

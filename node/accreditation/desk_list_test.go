@@ -68,8 +68,8 @@ func TestClerkPageCachesOrganisationList(t *testing.T) {
 		page, form := fillIn(t, link, first, "declined", "unknown")
 		browse(t, page, form, 200, "Declined (1)")
 
-		// Two look-alikes apply after the list was read. Once the first is approved, the second's page warns that it resembles
-		// the first.
+		// Two organisations with similar names apply after the list was read. Once the first is approved, the page of the second
+		// warns about the resemblance.
 		bank := c.apply("Sparkasse")
 		imitator := c.apply("Sparkase")
 		page, form = fillIn(t, link, bank, "approved", "")
@@ -132,7 +132,7 @@ func TestClerkPageDoesNotWaitForSlowRefresh(t *testing.T) {
 			t.Errorf("the clerk has waited %v of virtual time for a scan, want no wait", waited)
 		}
 
-		// If the clerk opens an application near the end of the scan, it stays in the list, even if the scan has missed it.
+		// An application that the clerk opens near the end of the scan stays in the list, even if the scan has missed it.
 		time.Sleep(55 * time.Second)
 		late := c.apply("Latecomer")
 		browse(t, link+"application?id="+string(late), nil, 200, "Latecomer")

@@ -124,7 +124,8 @@ func (d *DomainChecker) CheckAndStoreResults(ctx context.Context, entries ...*En
 }
 
 func (d *DomainChecker) read(ctx context.Context, id registry.ID, url string) (domainFile, error) {
-	// When connecting to the registry, --ca replaces the system's CAs. Here, both are trusted. --insecure does not apply.
+	// A domain check trusts both the system's CAs and those of --ca, whereas a connection to the registry trusts only --ca. The
+	// flag --insecure does not apply here.
 	saved, err := fetchDomainFile(ctx, d.env, id, url, nil)
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && d.env.Roots != nil {
 		saved, err = fetchDomainFile(ctx, d.env, id, url, &tls.Config{RootCAs: d.env.Roots})

@@ -26,7 +26,7 @@ func expectNoText(t *testing.T, page string, texts ...string) {
 	}
 }
 
-// expectRefusal checks that err contains want. err must be neither a usage error nor an outage, which have other exit codes.
+// expectRefusal checks that err contains want. err must not be a usage error or an outage, because those have other exit codes.
 func expectRefusal(t *testing.T, err error, want string) {
 	t.Helper()
 	_, isUsage := errors.AsType[errtag.UsageError](err)

@@ -105,8 +105,8 @@ func (f *DecisionFile) SubmissionWindow() (due, deadline time.Time, ok bool) {
 
 // awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
-// The registry would accept the approval a few minutes early. But the status would then be dated in the future, and the operator
-// could not suspend the organisation before that date.
+// The registry would accept the approval a few minutes early. But the approval's status would then be dated in the future, and
+// the operator could not suspend the organisation before that date.
 func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
 	say func(format string, args ...any)) error {
 	update := f.handedIn()
@@ -115,7 +115,7 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	}
 
 	at := agreedTime(update)
-	if walletdir.OperationRetiresKey(update.Content) { // such an update must not arrive early, and the registry's time has only whole seconds
+	if walletdir.OperationRetiresKey(update.Content) { // this update must not arrive early, and registryTime has only whole seconds
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {

@@ -22,8 +22,8 @@ func NewLookAlikeIndex(entries []*Entry) LookAlikeIndex {
 	return LookAlikeIndex{listed: newKeyTable(entries)}
 }
 
-// WithOverrides returns a copy of x in which the newer entries add to or replace the original ones. It discards the overrides of
-// any earlier call. Its cost does not depend on the size of x.
+// WithOverrides returns a copy of x with additional entries. Each newer entry replaces any original entry for the same
+// organisation. The overrides of any earlier call are discarded. The cost does not depend on the size of x.
 func (x LookAlikeIndex) WithOverrides(newer []*Entry) LookAlikeIndex {
 	x.newer = newKeyTable(newer)
 	x.replaced = make(map[registry.ID]bool, len(newer))

@@ -147,7 +147,7 @@ func FetchEntries(ctx context.Context, c *client.Client, ids []registry.ID) (all
 }
 
 func listedEntry(shown wire.Record) (*Entry, error) {
-	var r struct { // omits the keys, which are slowest to decode
+	var r struct { // this type omits the keys, which are slowest to decode
 		Name         string             `json:"name"`
 		LEI          string             `json:"lei"`
 		Jurisdiction registry.Country   `json:"jurisdiction"`

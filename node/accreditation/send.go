@@ -46,8 +46,8 @@ const sentAtOnce = 8
 
 // Send submits the statuses of a signed file, and is safe to repeat. The client must use linearizable reads.
 //
-// For a handed-in update, Send first waits until the agreed time, and announces the wait through the callback printf. For each
-// status that fails, it passes the iat and the error to the callback addAdvice, which can add advice.
+// For a handed-in update, Send first waits until the agreed time, and calls printf to announce the wait. For each status that
+// fails, Send calls addAdvice with the status's iat and the error, so that the caller can add advice.
 func (f *DecisionFile) Send(ctx context.Context, c *client.Client, printf func(format string, args ...any),
 	addAdvice func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
@@ -124,8 +124,8 @@ func (f *DecisionFile) send(ctx context.Context, c *client.Client, i int, status
 // check returns an error if the organisation has changed since the operator reviewed it. The result "done" is true if the status
 // has already taken effect. head is the operation that the status refers to.
 //
-// The registry's own check is weaker. It accepts a status for an earlier operation with the same identity. It also accepts a
-// status that lifts a suspension which the operator never saw.
+// The registry's own check is weaker. The registry accepts a status for an earlier operation with the same identity. It also lets
+// a status lift a suspension that the operator never saw.
 func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Operation,
 	status *registry.StatusStatement) (done bool, _ error) {
 	now, err := c.Record(ctx, status.Sub)

@@ -216,7 +216,7 @@ func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 }
 
 // When an address is over its creation limit, the node must validate the creation against the cluster's newest state, not its own
-// lagging copy. If it cannot catch up, it must respond with Unavailable.
+// lagging copy. If the node cannot catch up, it must respond with Unavailable.
 func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

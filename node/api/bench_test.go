@@ -104,8 +104,9 @@ func (c *wireClient) chunks() (total int, err error) {
 	}
 }
 
-// rate measures the throughput of the server at address in two ways: in requests per second, and in requests per second of this
-// process's CPU time. The latter does not depend on other load on the machine. The callback "pick" chooses the next request.
+// rate measures the throughput of the server at address in two ways. perSecond is the number of requests per second. perCPU is
+// the number of requests per second of this process's CPU time, so it does not depend on other load on the machine. The callback
+// "pick" chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)

@@ -71,7 +71,7 @@ func (f *fixture) drip(path, contentType string, chunkSize int) answer {
 // trustLoopbackProxy makes the server trust X-Forwarded-For from loopback, so that a test can act as many clients.
 var trustLoopbackProxy = func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
 
-// Batches whose bodies stall halfway must not delay other clients' batches.
+// A batch whose body stalls halfway must not delay other clients' batches.
 func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

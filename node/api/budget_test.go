@@ -110,8 +110,8 @@ func heldBy(b *limit.ResourceBudget, addr string) int64 {
 	return b.UsedBy(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
-// A batch's operations may take longer than the deadline for reading its body. The server must not mistake the expired deadline
-// for a disconnected client.
+// Applying a batch's operations may take longer than the deadline for reading its body. The server must not treat the expired
+// deadline as a sign that the client has disconnected.
 func TestBatchProcessingMayOutlastBodyReadDeadline(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

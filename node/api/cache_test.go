@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The test changes a provider's endpoint while other clients read a passport, which keeps its responses cached. As soon as the
-// change is acknowledged, every representation of the passport must show it.
+// Other clients keep reading a passport, so that its responses stay cached. Meanwhile, the test changes the provider's endpoint.
+// As soon as the change is acknowledged, every representation of the passport must show the new endpoint.
 func TestProviderChangeInvalidatesCache(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

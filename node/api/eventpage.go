@@ -31,17 +31,17 @@ type eventPage struct {
 	took  time.Duration // how long rendering took
 }
 
-// eventPages is a cache of rendered pages. A thousand live streams need the same page at the same moment, and only the first
-// few render it. It is safe for concurrent use.
+// eventPages is a cache of rendered pages. When a thousand live streams need the same page at the same moment, only the first few
+// have to render it. The cache is safe for concurrent use.
 type eventPages struct {
 	mu    sync.Mutex
 	from  renderVersion // the renderVersion of all cached pages
 	pages map[eventKey]*eventPage
 }
 
-// renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. The field
-// "erasure" rises when a record is erased, which may remove content from the record's events. The field timelineNumber, which is
-// part of each event's cursor, rises with a restore from a backup.
+// renderVersion changes whenever existing log entries would render differently. A change invalidates the page cache. The field
+// "erasure" rises when a record is erased, because an erasure may remove content from the record's events. The field
+// timelineNumber rises with a restore from a backup, and is part of each event's cursor.
 type renderVersion struct{ erasure, timelineNumber uint64 }
 
 func (a renderVersion) before(b renderVersion) bool {
@@ -218,8 +218,8 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 	return dst, err
 }
 
-// appendEventObject adds the members that only events of organisations and policies have: the organisation's identifier, and
-// the signed object. For a change of status, the object is the status statement or the operation that caused it.
+// appendEventObject adds two members: the organisation's identifier, and the signed object. Only the events of organisations and
+// policies have them. For a change of status, the object is the status statement, or the operation that caused the change.
 func appendEventObject(dst []byte, e *state.LogEntry) ([]byte, error) {
 	if e.ID != "" {
 		dst = lookup.AppendStringMember(dst, "id", e.ID)

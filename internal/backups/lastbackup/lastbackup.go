@@ -1,8 +1,8 @@
 // Package lastbackup records the time of a server's last successful backup, for its metrics. It also tells the backup command
 // which store a backup came from (timeline.go).
 //
-// A server cannot know whether the bytes that it sent have reached a disk. So a backup is recorded only when the backup command
-// reports that it has verified and stored them.
+// A server cannot know whether the bytes that it sent have reached a disk. It therefore records a backup only when the backup
+// command reports that the backup is verified and stored.
 package lastbackup
 
 import (
@@ -77,8 +77,8 @@ func (r *Timestamp) Set(t time.Time) error {
 	return nil
 }
 
-// UnixSeconds returns the Unix time of the last successful backup, or 0 if there is none. It does no I/O. It also returns 0 for a
-// time in the future, which a wrong clock must have recorded and which would silence the alert.
+// UnixSeconds returns the Unix time of the last successful backup, or 0 if there is none. It does no I/O. It also returns 0 if
+// the recorded time is in the future. Such a time comes from a wrong clock, and would silence the alert.
 func (r *Timestamp) UnixSeconds() float64 {
 	seconds := r.seconds.Load()
 	if IsInFuture(time.Unix(seconds, 0), time.Now()) {

@@ -30,7 +30,7 @@ func New(memoryLimitBytes int64) (*Group, error) {
 		return nil, fmt.Errorf("a memory limit needs Linux: %w", err)
 	}
 
-	parent := mount // not our own group: in cgroup v2, a group with processes cannot limit its children
+	parent := mount // in cgroup v2, our own group cannot limit its children, because it has processes
 	limitFile := "memory.max"
 	swapFile := "memory.swap.max"
 	if found := memoryV1.FindSubmatch(own); found != nil {
@@ -118,8 +118,8 @@ func (g *Group) Command(program string, args ...string) *exec.Cmd {
 
 func (g *Group) Close() error { return os.Remove(g.dir) }
 
-// DropPageCache drops the files below dir from the page cache. A cached page stays charged to the group that read it first, so
-// another group could otherwise use it without being charged.
+// DropPageCache drops the files below dir from the page cache. A cached page stays charged to the group that read it first. If
+// the pages stayed cached, another group could use them without being charged.
 func DropPageCache(dir string) error {
 	const script = `sync -f "$0" && find "$0" -type f -exec dd if={} iflag=nocache count=0 status=none ';'`
 	if out, err := exec.Command("sh", "-c", script, dir).CombinedOutput(); err != nil {

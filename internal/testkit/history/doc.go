@@ -1,8 +1,8 @@
 // Package history checks the requests and responses that a registry's clients recorded. It verifies that an ideal registry could
 // have given the same responses: a single server that handles one request at a time, and never loses an acknowledged write.
 //
-// It checks one PassportHistory at a time: a passport and all Events about it. Histories must be short, so that each is checked
-// in milliseconds. There are three checks:
+// It checks one PassportHistory at a time: a passport and every RequestEvent about it. Histories must be short, so that each is
+// checked in milliseconds. There are three checks:
 //
 //   - Check replays a passport's writes and linearizable reads against the model in model.go, using porcupine. A lost write, a
 //     stale read and a wrong rejection have no linearization. A write whose outcome is unknown may take effect at any later time,

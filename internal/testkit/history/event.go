@@ -24,7 +24,7 @@ type Outcome uint8
 // The outcomes. A call that is known to have reached no node is not recorded.
 const (
 	OK      Outcome = iota
-	Refused         // rejected by a rule; Event.Refusal says which
+	Refused         // rejected by a rule; RequestEvent.Refusal says which
 	Unknown         // no response, or an inconclusive one: a write may still take effect
 )
 
@@ -112,7 +112,7 @@ const (
 	StaleRead        ViolationKind = "stale linearizable" // linearizable only if the reads are removed
 	FalseRefusal     ViolationKind = "false refusal"      // linearizable only if the rejections are removed
 	OwnWriteGone     ViolationKind = "own write vanished" // a read misses a write that min_index covers
-	StalerThanStated ViolationKind = "staler than stated" // a read misses a write older than its Dcann-Staleness
+	StalerThanStated ViolationKind = "staler than stated" // a read is staler than its Dcann-Staleness header says
 	TooStale         ViolationKind = "bounded over 5 s"   // a bounded read is too stale, or a read omits its staleness
 	PositionConflict ViolationKind = "two stories"        // responses disagree on log positions
 	AckedWriteLost   ViolationKind = "acknowledged, lost" // at the end, a node lacks an acknowledged operation

@@ -31,8 +31,8 @@ func Check(s *PassportHistory, timeout time.Duration) Result {
 	return v
 }
 
-// classify determines the kind of a linearizability violation, by testing which kind of call must be removed for the rest to be
-// linearizable.
+// classify determines the kind of a linearizability violation. It removes one kind of call at a time, and checks whether the
+// remaining calls are linearizable.
 func classify(ops []porcupine.Operation, timeout time.Duration) ViolationKind {
 	explains := func(drop func(in, out) bool) bool {
 		return porcupine.CheckOperationsTimeout(model, without(ops, drop), timeout) == porcupine.Ok

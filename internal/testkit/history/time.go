@@ -10,9 +10,9 @@ import (
 // maxClockOffset is the maximum clock error of a node that proposes an operation.
 const maxClockOffset = 5 * time.Second
 
-// CheckRegistryTime reports whether an acknowledged operation has a valid registry time: the leader's clock at some moment
-// between the operation's first submission and its first acknowledgement. runStart is when the run began, by the wall
-// clock of the clients' machine. That clock is assumed to be correct.
+// CheckRegistryTime reports whether an acknowledged operation has a valid registry time. A valid time is a reading of the
+// leader's clock between the operation's first submission and its first acknowledgement. runStart is when the run began, by the
+// wall clock of the clients' machine. That wall clock is assumed to be correct.
 func (s *PassportHistory) CheckRegistryTime(op registry.OpID, registryTime registry.Millis, runStart time.Time) (Violation, bool) {
 	first := UnknownReturnTime
 	last := UnknownReturnTime

@@ -125,7 +125,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		if fits == 0 { // after a partial write, first check again for a closed reader, which would never end the wait
+		if fits == 0 { // after a partial write, check again first: a closed reader would never end this wait
 			p.changed.Wait()
 		}
 	}

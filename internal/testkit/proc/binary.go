@@ -14,8 +14,8 @@ import (
 // BuildDcann builds dcann from this tree and puts it at outputPath. The tags and flags are those of "go build", and GOFLAGS
 // applies. The working directory must be inside the module.
 //
-// Go caches the linked binary for "go run", but not for "go build". So BuildDcann uses "go run", and all processes share one link
-// step for each variant. Build then copies the binary for each caller.
+// BuildDcann uses "go run", because Go caches the linked binary for "go run" but not for "go build". Each variant is thus linked
+// only once for all processes, and each caller gets a copy of the cached binary.
 func BuildDcann(ctx context.Context, outputPath, buildTags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", buildTags}, flags, []string{"-exec", "cp", dcann, outputPath})

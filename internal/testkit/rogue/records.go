@@ -18,8 +18,8 @@ func (r *Registry) Create(record *registry.Record) registry.ID {
 	return id
 }
 
-// AddCustomer adds a passport with one public strand. The built-in provider of the given registry, provider.Vault, accepts the
-// strand. That registry may be r itself.
+// AddCustomer adds a passport with one public strand, which provider.Vault accepts. The argument "provider" is a registry, and
+// may be r itself.
 func (r *Registry) AddCustomer(provider *Registry) registry.ID {
 	strand := Must(registry.NewDisclosure(provider.Strand.Strand))
 	record := r.passport()

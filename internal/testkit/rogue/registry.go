@@ -93,8 +93,8 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
-// RestoreFromBackup simulates restoring r from a backup. It returns a fork of that backup on the next timeline, with a new log
-// origin.
+// RestoreFromBackup simulates restoring r from a backup. It returns a fork of that backup. The fork is on the next timeline, and
+// has a new log origin.
 func (r *Registry) RestoreFromBackup(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.TimelineNumber = r.TimelineNumber + 1

@@ -47,7 +47,7 @@ func (s *Site) FormField(pageHTML, name string) string {
 	return m[1]
 }
 
-// StartFailingWebhookReceiver starts a fake application that rejects every webhook with 503, so that the connector keeps the
+// StartFailingWebhookReceiver starts a fake application that rejects every webhook with 503. The connector therefore keeps the
 // events queued, no matter how old they are. The returned function waits for the next webhook, and returns its JSON values.
 func (s *Site) StartFailingWebhookReceiver(address string) (awaitWebhook func() []any) {
 	l, err := net.Listen("tcp", address)

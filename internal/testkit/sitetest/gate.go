@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Gate describes the fixture that StartGate creates: a holder with one file, which a shop has read under two grants.
+// A Gate describes the fixture that StartGate creates. A holder has one file, and a shop has read that file under two grants.
 type Gate struct {
 	Line        string // the command line that starts the gate
 	Readyz      string
@@ -14,7 +14,8 @@ type Gate struct {
 	Revocable   string // ID of the grant in the file first.grant; a second grant is in second.grant
 }
 
-// ReplaceIPWithLocalhost replaces 127.0.0.1 in address with localhost, the form that a test country's records allow.
+// ReplaceIPWithLocalhost replaces 127.0.0.1 in address with "localhost", because that is the form that a test country's records
+// allow.
 func ReplaceIPWithLocalhost(address string) string {
 	return strings.Replace(address, "127.0.0.1", "localhost", 1)
 }

@@ -1,6 +1,6 @@
-// Package sitetest runs dcann commands in a temporary directory, and the servers that they start as real processes. A test can
-// switch the binary between commands, as an upgrade does, and run commands in a namespace or a cgroup. Start reading at site.go.
-// server.go starts and stops servers, and scenario.go supports tests with several goroutines.
+// Package sitetest runs dcann commands in a temporary directory. Servers run as real processes. A test can switch the binary
+// between commands, as an upgrade does, and run commands in a namespace or a cgroup. Start reading at site.go. server.go starts
+// and stops servers, and scenario.go supports tests with several goroutines.
 package sitetest
 
 import (

@@ -40,7 +40,7 @@ func (r *row) toSign() bool {
 	return r.Waits != "" && n.NeedsSignature() && !isInForce
 }
 
-// StillInFile returns a decision that is in a downloaded file and that the clerk has since changed, or nil.
+// StillInFile returns a decision that the clerk has changed after it was downloaded in a file. It returns nil if there is none.
 func (r *row) StillInFile() *note {
 	now := r.Decided()
 	for _, n := range r.Notes {
@@ -237,7 +237,7 @@ func (d *Server) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// reportedFor is how long the decision file still includes a decision that needs no signature.
+// reportedFor is how long a decision that needs no signature stays in the decision file.
 const reportedFor = 7 * 24 * time.Hour
 
 // decisions serves the decision file for "dcann sign". A decision that needs a signature stays in the file until the registry has

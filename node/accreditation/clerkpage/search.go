@@ -27,8 +27,8 @@ func (d *Server) search(l *listing, open []*row, words []string) ([]*row, error)
 	return append(open, settled...), err
 }
 
-// lastEntry returns an organisation's entry in the list. If the registry has stopped listing it, the entry has no status, and
-// only the name, domain and LEI from the newest note.
+// lastEntry returns an organisation's entry in the list. If the registry no longer lists the organisation, lastEntry builds an
+// entry from the newest note. That entry has only the name, domain and LEI, and no status.
 func lastEntry(l *listing, id registry.ID, all []note) accreditation.Entry {
 	if e := l.entry(id); e != nil {
 		return *e
