@@ -18,7 +18,7 @@ import (
 // the holder's vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a grant. When the holder
 // renews the grant or moves to another vault, a new grant replaces it. The new grant is called its successor.
 
-// Access gives access to the data of one grant, and switches to the grant's successor when it is replaced. It fetches
+// Access gives access to the data of one grant. When that grant is replaced, Access switches to the successor. Access fetches
 // tokens as needed, and each time checks that the provider is still active. It is safe for concurrent use.
 type Access struct {
 	company  *Company
@@ -52,7 +52,7 @@ func (s *state) next(conn *connection) *state {
 	next := conn.grant
 	for location, path := range paths {
 		switch old := s.grant; {
-		case old.Aud == next.Aud && slices.Contains(next.Paths, path): // same provider, and still granted: keep it
+		case old.Aud == next.Aud && slices.Contains(next.Paths, path): // keep a path that is still granted at the same provider
 		case len(old.Paths) == len(next.Paths):
 			paths[location] = next.Paths[slices.Index(old.Paths, path)]
 		default:
@@ -90,12 +90,13 @@ func (a *Access) Classes(strandURL string) []string {
 	return slices.Clone(s.grant.Class)
 }
 
-// BindToSigner makes every call fail with grant.KeyGone once the key that signed the current grant is removed from the passport,
-// even if the holder keeps the grant by signing a successor. Call it on an Access that serves a browser session, and end the
-// session on that error. Otherwise a stolen device keeps its session after the holder has removed the device.
+// BindToSigner binds the Access to the key that signed the current grant. Once that key is removed from the passport, every call
+// fails with grant.KeyGone, even if the holder has signed a successor grant. Call BindToSigner on an Access that serves a browser
+// session, and end the session on that error. Without the binding, a stolen device keeps its session after the holder has removed
+// the device.
 //
-// An Access from Company.SignIn is bound to the key that signed in, since another device may have signed its grant. The removal
-// of that key takes effect when the resolver refreshes the passport.
+// If the Access comes from Company.SignIn, it is bound to the key that signed in, because another device may have signed the
+// grant. The removal of the sign-in key takes effect when the resolver refreshes the passport.
 func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
 
 // checkSigner enforces BindToSigner: it fails if the bound key was removed from the passport. It skips the lookup if that key
@@ -131,8 +132,8 @@ func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool
 	return nil
 }
 
-// current returns a state with a valid token, and renews the token if needed. If the gate has just rejected a token, the
-// parameter refused is the state that holds that token. Otherwise it is nil.
+// current returns a state with a valid token, and renews the token if needed. If the gate has just rejected a token, pass that
+// token's state as the parameter "refused". In all other cases, pass nil.
 func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if err := a.checkSigner(ctx, a.Grant(), false); err != nil {
 		return nil, err

@@ -20,8 +20,8 @@ func needsNewToken(err error) bool {
 	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
 }
 
-// stateFor returns a state with a valid access token, and the grant's path for location, which is one of the Locations. The
-// parameter refused is passed on to Access.current.
+// stateFor returns a state with a valid access token. It also returns the grant's path for the location, which must be one of the
+// Locations. See Access.current for the parameter "refused".
 func (a *Access) stateFor(ctx context.Context, location string, refused *state) (*state, string, error) {
 	s, err := a.current(ctx, refused)
 	if err != nil {
@@ -34,8 +34,8 @@ func (a *Access) stateFor(ctx context.Context, location string, refused *state) 
 	return s, path, nil
 }
 
-// retrying runs the callback with the session and the grant's path for location. It retries once if a new token or a new gate URL
-// may help.
+// retrying calls the callback with the current session and the grant's path for the location. It retries once if a new token or a
+// new gate URL may help.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {

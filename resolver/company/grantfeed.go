@@ -19,18 +19,19 @@ type News struct {
 	Receipts []Receipt    // oldest first, verified as by Company.Receipts
 	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
 
-	// Origins lets the company match a revoked grant that it has never seen to a stored grant. Suppose a holder moves to this
-	// provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it. A gate does
-	// not return revoked grants, so an Origin names the old grant instead. The holder has not signed an Origin. Trust it only if
-	// you also have the revocation's receipt, and the old vault no longer honours the old grant.
+	// Origins links revoked grants that the company has never seen to the grants that it has stored. Suppose a holder moves to
+	// this provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it. A gate
+	// does not return revoked grants, so it sends an Origin, which names the old grant. An Origin is not signed by the holder.
+	// Trust it only if you also have the revocation's receipt, and the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
 	Next string // cursor for the next page; store it atomically with the results of processing this page
 	More bool   // another page is available now
 
 	// Reset reports that the gate has lost feed entries that the caller has already read, for example in a restore. The feed then
-	// restarts at the first entry that may be affected, not at the beginning. So keep the receipts that you have, and expect
-	// duplicates. Check all grants at this provider again, and treat every grant that allows "subscribe" as changed.
+	// restarts at the first entry that may be affected. Earlier entries are not sent again, so keep the receipts that you have.
+	// Later entries may be duplicates. Check all grants at this provider again, and treat every grant that allows "subscribe" as
+	// changed.
 	Reset bool
 
 	// Forged is non-nil if the page had a line that is not signed by any of the provider's keys. Such lines are

@@ -65,7 +65,7 @@ func TestGrantFeedSkipsAndReportsForgedReceipt(t *testing.T) {
 		t.Errorf("got %+v, want the revocation, and a cursor", news)
 	}
 
-	// A response that sets "more" without advancing the cursor is rejected, because it would cause an endless loop.
+	// Changes rejects a response that sets "more" without advancing the cursor. Such a response would cause an endless loop.
 	editResponses(s.vault, vault.PathNews, replaceText(`"next":`, `"more":true,"next":`))
 	s.wantReason(vault.WrongGate, errOf(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// An identity link is a fact about the holder that an attestor has signed, here a mobile number. A grant can carry the link
-// without its claims (Show), or with them (Text).
+// An identity link is an attestor's signed statement about the holder. Here it confirms a mobile number. A grant can carry the
+// link without its claims (Show), or with them (Text).
 func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")

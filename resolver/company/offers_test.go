@@ -68,8 +68,8 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	s.wantReason(company.WrongAnswer, errOf(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
 }
 
-// An identity link is a fact about the holder that an attestor has signed, here a mobile number. If an offer requests a link, the
-// grant must carry it.
+// An identity link is an attestor's signed statement about the holder. Here it confirms a mobile number. If an offer requests a
+// link, the grant must carry that link.
 func TestOfferWithIdentityLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")

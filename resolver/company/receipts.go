@@ -40,7 +40,7 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, afterCurso
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	var late error // an error after the first receipt; not returned to atGate, which would retry and yield duplicates
+	var late error // an error after the first receipt; given this error, atGate would retry and yield duplicates
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
 		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {
@@ -83,7 +83,7 @@ type receiptList struct {
 	resumed  bool // the list begins after a cursor
 
 	keys      registry.Keyring
-	refetched map[string]bool // key IDs that still failed after refetching the keyring; not refetched again
+	refetched map[string]bool // key IDs for which a refetch of the keyring did not help; each gets only one refetch
 	chains    grant.Chains    // the last valid receipt of each grant
 	void      grant.Chains    // the last void receipt of each grant
 }
@@ -126,9 +126,9 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
 
-	// Chains.Add reports a gap if r's predecessor is not in the chain. The gap is harmless if the predecessor is void,
-	// or came before the cursor. In those cases, restart the chain at r, so that Add accepts r as a duplicate. A chain
-	// that has ended, for example with a revocation, is not restarted.
+	// Chains.Add reports a gap if the predecessor of r is not in the chain. The gap is harmless if the predecessor is void, or
+	// came before the cursor. In those cases, restart the chain at r. Chains.Add then finds r already in the chain, and accepts
+	// it as a duplicate. Never restart a chain that has ended, for example with a revocation.
 	last := l.chains[r.Grant]
 	void := l.void[r.Grant]
 	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
@@ -163,8 +163,8 @@ func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Rec
 	return keys, err
 }
 
-// GiveUp permanently revokes a grant, and returns the verified receipt. If the grant was replaced, it revokes the
-// successor. It is idempotent. The errors are those of Resume.
+// GiveUp permanently revokes a grant, and returns the verified receipt. If the grant was replaced, GiveUp revokes the successor.
+// GiveUp is idempotent. The errors are those of Resume.
 func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
 	for range maxSuccessors {
 		r, err := c.revoke(ctx, g)

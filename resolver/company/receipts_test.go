@@ -101,7 +101,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 		t.Fatalf("signing keys: got %q, %v; want %q", ids, err, wantSigners)
 	}
 
-	// The provider declares the old key stolen, by retiring it as of time 0. That voids its receipts.
+	// The provider declares the old key stolen, by retiring it as of time 0. All receipts signed with that key become void.
 	old.Retired = new(int64(0))
 	v.Keys = append(v.Keys, old)
 	v.Update()

@@ -62,7 +62,7 @@ func (m Months) prefix() string {
 type RecordFile struct {
 	Name   string // relative to the strand
 	Month  string // empty for a shape without dates
-	Source string // from the file name, which the holder chooses; it is not verified
+	Source string // taken from the file name and not verified; the holder chooses that name
 
 	// Records are JSON objects that match the shape. They may have extra fields, but no duplicate fields.
 	Records  [][]byte
@@ -92,12 +92,12 @@ func (f *RecordFile) Signature() string {
 	return "none"
 }
 
-// Records yields the record files of a shape, oldest month first. Each file is read on demand. All reads of a strand
-// within an hour count as one access to the holder's data. To resume after an error, start again from the Month of the
-// last file. Records waits if the vault rate-limits its requests.
+// Records yields the record files of a shape, oldest month first. Each file is read on demand. All reads of a strand within an
+// hour count as one access to the holder's data. To resume after an error, start again from the Month of the last file. Records
+// waits if the vault rate-limits its requests.
 //
-// An error ends the sequence. A file that is corrupt or larger than MaxRecordFile is skipped, and its error is yielded
-// last. The reason is grant.OutsideGrant if the grant does not cover the shape, or begins after months.To.
+// An error ends the sequence. A file that is corrupt or larger than MaxRecordFile is skipped, and its error is yielded last.
+// Records fails with grant.OutsideGrant if the grant does not cover the shape, or if the grant's first month is after months.To.
 func (a *Access) Records(ctx context.Context, shapeName string, months Months) iter.Seq2[*RecordFile, error] {
 	return func(yield func(*RecordFile, error) bool) {
 		if err := a.records(ctx, shapeName, months, func(f *RecordFile) bool { return yield(f, nil) }); err != nil {
@@ -237,7 +237,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 	return content.Bytes(), nil
 }
 
-// whileRateLimited retries until a rate limit ends. Reading many small files can trigger such a limit.
+// whileRateLimited is a policy that retries until a rate limit ends. Reading many small files can trigger such a limit.
 var whileRateLimited = retry.Policy{For: retry.Forever, First: 100 * time.Millisecond, If: func(err error) (bool, time.Duration) {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	if !ok || refusal.Reason != vault.RateLimited {

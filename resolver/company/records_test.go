@@ -57,9 +57,9 @@ func (s *scene) download(name string) []byte {
 	return rogue.Must(io.ReadAll(answer.Body))
 }
 
-// wantRecords reads the purchases of the months m. It expects the files in want, followed by an error with the given reason
-// unless reason is empty. Each file is written as "MONTH SOURCE [IDS] BAD/REPEATED SIGNATURE:SIGNER-OR-FAULT", where BAD and
-// REPEATED count skipped lines.
+// wantRecords reads the purchases of the months m, and compares the files with want. If a reason is given, the files must be
+// followed by an error with that reason. Each file is written as "MONTH SOURCE [IDS] BAD/REPEATED SIGNATURE:SIGNER-OR-FAULT",
+// where BAD and REPEATED count skipped lines.
 func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Reason, want ...string) {
 	s.Helper()
 	var got []string
@@ -282,7 +282,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	other := s.Company(nil)
 	wantSignature := func(signature string) {
 		t.Helper()
-		s.AdvanceClock(time.Second) // so that the new grant gets a new ID; the new Access starts with an empty cache
+		s.AdvanceClock(time.Second) // gives the next grant a new ID, and so a new Access with an empty cache
 		reader := s.grantAccess(other, nil)
 		before := s.LookupCount(s.shop.ID)
 		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)

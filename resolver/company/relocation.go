@@ -35,8 +35,8 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 
-	// Between rechecks, use only the cache. Even a 404 for a missing file leads to this lookup, so an unresponsive registry would
-	// otherwise delay every such request.
+	// Between rechecks, use only the cache. This lookup runs even after a 404 for a missing file. If it always queried the
+	// registry, an unresponsive registry would delay every such request.
 	query := resolver.Query{RecordOnly: true, Fresh: c.takeRecheck(provider)}
 	if !query.Fresh {
 		query.Miss = func(registry.Country) error { return resolver.Unreachable }
@@ -64,7 +64,7 @@ func (c *Company) takeRecheck(provider registry.ID) bool {
 }
 
 // atGate runs a callback with a provider's gate. If the callback fails and the gate has moved to a new URL, atGate retries once.
-// The function named life returns how long to cache the gate's metadata.
+// The parameter "life" is a function that returns how long to cache the gate's metadata.
 func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration,
 	do func(discovered) error) error {
 	for attempt := 1; ; attempt++ {

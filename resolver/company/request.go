@@ -39,16 +39,17 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, validFor time.Dura
 	return r, nil
 }
 
-// Accept handles the wallet's response to a request. redirectQuery is the query string that the browser sent to the
-// redirect URI. Accept fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and
-// Access.Link returns the requested identity attestations.
+// Accept handles the wallet's response to a request. redirectQuery is the query string that the browser sent to the redirect URI.
+// Accept fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Access.Link returns
+// the requested identity attestations.
 //
-// Take the request from that browser's session, by its cookie, and then remove it from the session. Never look up the request by
-// a value in the query string: an attacker could make a victim open the attacker's response URL, and so attach a foreign grant to
-// the victim's account.
+// Find the browser's session by its cookie, take the request from the session, and remove it there. Never look up the request by
+// a value in the query string. An attacker could then make a victim open the attacker's response URL, which would attach the
+// attacker's grant to the victim's account.
 //
-// The error's reason is Denied if the person declined, WrongAnswer, or a reason from Resume or VerifyLinks. It is grant.Replaced
-// if the holder has already replaced the grant. The replacement cannot be tied to this request, so send a new request.
+// The error's reason is Denied if the person declined. Other reasons are WrongAnswer and those of Resume and VerifyLinks. The
+// reason is grant.Replaced if the holder has already replaced the grant. The replacement cannot be tied to this request, so send
+// a new request.
 func (c *Company) Accept(ctx context.Context, request *grant.Request, redirectQuery url.Values) (*Access, error) {
 	if request.SignIn {
 		return nil, registry.Errorf(registry.Invalid, "the request asks for a sign-in: pass its answer to SignIn, not to Accept")

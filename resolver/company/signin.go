@@ -33,11 +33,11 @@ type SignIn struct {
 // as soon as the registry has acknowledged its removal. While the registry cannot publish a change to the passport, SignIn fails
 // with grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches the grant.
 //
-// SignIn keeps no state, so the caller must prevent replays: take the request from that browser's session, by its cookie, and
-// remove it from the session. Never look it up by a value in redirectQuery.
+// SignIn keeps no state, so the caller must prevent replays. Find the browser's session by its cookie, take the request from the
+// session, and remove it there. Never look up the request by a value in redirectQuery.
 //
 // The error's reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
-// grant.GranteeInactive, grant.EpochChanged, the reason why a record could not be verified, or a reason from Accept.
+// grant.GranteeInactive or grant.EpochChanged. It can also come from Accept, or say why a record could not be verified.
 func (c *Company) SignIn(ctx context.Context, request *grant.Request, redirectQuery url.Values) (*SignIn, error) {
 	if !request.SignIn || request.Company != c.by.ID {
 		return nil, registry.Errorf(registry.Invalid, "the request is not a sign-in request from %s: set Ask.SignIn", c.by.ID)
@@ -54,9 +54,9 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, redirectQu
 		return nil, err
 	}
 
-	// Check the request again, against the company's current record. The request was valid when it was signed, so if it is
-	// Invalid now, report it as expired. This lookup is not linearizable: if it were, one unpublished change to the company's
-	// record would block all sign-ins to the company.
+	// Check the request again, against the company's current record. The request was valid when it was signed, so report a
+	// registry.Invalid error as an expired request. This lookup must not be linearizable, or one unpublished change to the
+	// company's record would block all sign-ins to the company.
 	self := resolver.Party(c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)

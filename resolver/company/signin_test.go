@@ -29,8 +29,8 @@ func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error)
 	return s.company.SignIn(s.Context(), s.request, query(rogue.Must(s.request.SignedIn(by, g, time.Now()))))
 }
 
-// A sign-in proves control of a passport. It must be for this shop and request, be current, and be signed by an active grant key,
-// here s.alice.Grant. An empty Ask requests no data.
+// A sign-in proves control of a passport. It must be current, and must name this shop and this request. Its signer must be an
+// active grant key, such as s.alice.Grant. An empty Ask requests no data.
 func TestSignInProvesControlOfPassport(t *testing.T) {
 	s := newScene(t)
 	g := s.alice.GiveGrant(s.vault, s.approval())
@@ -76,9 +76,10 @@ func TestSignInProvesControlOfPassport(t *testing.T) {
 	forged.Key = testkit.Key()
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(forged, nil)))
 
-	// A sign-in is checked against uncached records. No time passes from here on, so the cached records would still allow each of
-	// the following sign-ins.
-	// Alice adds a second grant key, retires the first, and then removes it.
+	// No time passes from here on, so the cached records would still allow each of the following sign-ins. SignIn must therefore
+	// bypass the cache.
+	//
+	// Alice adds a second grant key. She retires the first key, and then removes it.
 	next := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys[0].Retired = new(time.Now().Unix())
 	s.alice.Update()

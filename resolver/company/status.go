@@ -31,7 +31,7 @@ const (
 type Status struct {
 	State  State
 	Reason grant.Reason // why the grant is not Active. Log it, and act only on State
-	Grant  *grant.Grant // the stored grant; if State is Active, it may be a successor, which you must store instead
+	Grant  *grant.Grant // the stored grant. If State is Active, this may be a successor: store it instead
 }
 
 // expiryGrace is how long after its expiry an unusable grant stays Paused. The holder may have renewed the grant at a vault that
@@ -39,8 +39,8 @@ type Status struct {
 const expiryGrace = 7 * 24 * time.Hour
 
 // Status reports whether a stored grant is Active, Paused or Ended. g must have come from Accept or OnReplaced. If Status finds a
-// successor, it returns it and passes it to Options.OnReplaced. Expiry is judged by the registry's clock, so a wrong clock on
-// this machine or at a vault cannot end a grant.
+// successor, it returns the successor and also calls Options.OnReplaced. Expiry is judged by the registry's clock, so a wrong
+// clock on this machine or at a vault cannot end a grant.
 //
 // Give ctx a deadline. If the deadline passes while Status waits for the vault, Status treats that as a vault outage. Status
 // fails only in these cases:
@@ -115,9 +115,9 @@ func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 	return voidedBy(self, g)
 }
 
-// voidedBy implements Voided, using only the company's record. A gate's error would not be proof, because a gate returns the same
-// error reasons for two temporary conditions: when the company is suspended, and when a registry restore has left the company's
-// epoch below the grant's.
+// voidedBy implements Voided, using only the company's record. A gate's error would not prove that the grant has ended. A gate
+// returns the same error reasons in two temporary situations: the company is suspended, or the company's epoch is lower than the
+// grant's epoch after a registry restore.
 func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	switch org := self.Organisation; {
 	case org == nil || self.Proof.Stale:

@@ -82,8 +82,8 @@ func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name g
 	})
 }
 
-// The company verifies the successor that a gate names. It must be signed by the same holder, name the old grant, and have the
-// same nonce and price.
+// The company verifies the successor that a gate names. The successor must be signed by the same holder, name the old grant, and
+// have the same nonce and price.
 func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()

@@ -82,8 +82,8 @@ func (e *Explorer) healthOf(ctx context.Context, c country) health {
 }
 
 // queryAnyNode runs a callback against a country's nodes, and returns the first successful result. The requests are hedged: if a
-// node stalls, queryAnyNode also tries the next one, but keeps waiting for the first, since all nodes may be slow. Several calls
-// of the callback can therefore run at once.
+// node stalls, queryAnyNode also tries the next node. It keeps waiting for the stalled node too, since all nodes may be slow.
+// Several calls of the callback can therefore run at once.
 func queryAnyNode[V any](ctx context.Context, e *Explorer, c country,
 	ask func(context.Context, *client.Client, resolver.Registry) (V, error)) (none V, _ error) {
 	r, err := e.config.Trust.Registry(ctx, c.Code)

@@ -14,7 +14,8 @@ import (
 )
 
 // This file finds organisations whose accreditation has lapsed, so that a visitor can distinguish a revoked provider from a typo.
-// The text in such an organisation's record is not vetted, so a search must match its name, domain or LEI exactly.
+// Nobody vets the text in such an organisation's record. A search therefore shows the organisation only for an exact match of its
+// name, domain or LEI.
 
 // lapsedCandidates is the maximum number of organisations, of any status, that one search examines.
 const lapsedCandidates = 50

@@ -16,7 +16,7 @@ import (
 // cosigner is a witness or an auditor.
 type cosigner struct {
 	Name   string
-	Signed time.Time // zero if it has not cosigned the checkpoint
+	Signed time.Time // zero if this cosigner has not signed the checkpoint
 }
 
 type logPage struct {

@@ -69,9 +69,9 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	return page{template: "organisations", Title: "Accredited organisations in " + countryName(c.Code), Content: found}
 }
 
-// search searches all countries. It shows the accredited organisations whose name begins with the given text, or whose domain or
-// LEI equals it. Exact matches that have lost their accreditation follow. The page also lists the countries that could not be
-// searched.
+// search searches all countries. It first shows the accredited organisations whose name begins with the search text, or whose
+// domain or LEI equals that text. It then shows the exact matches that have lost their accreditation. The page also lists the
+// countries that could not be searched.
 func (e visit) search(ctx context.Context, name string) page {
 	// Charge one request for the whole search. Otherwise, in a large federation, one search would exhaust the visitor's rate
 	// limit.
@@ -233,9 +233,9 @@ func (e visit) scanExact(ctx context.Context, node *client.Client, typed string)
 	return found, nil
 }
 
-// scan pages through a node's list until it has q.Limit organisations. Each page after the first is charged to the visitor's rate
-// limit. If that limit or scanTime is reached, or a later page fails, scan returns the partial result, with Next set to the
-// cursor at which to continue.
+// scan pages through a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's
+// rate limit. scan stops early if the rate limit or scanTime is reached, or if a page after the first fails. It then returns the
+// partial result, and sets Next to the cursor at which to continue.
 func (e visit) scan(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (found wire.OrganisationPage, _ error) {
 	limit, stop := context.WithTimeout(ctx, scanTime)
 	defer stop()

@@ -125,8 +125,8 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 
-		// Fetching the history may reveal that a strand or its provider has changed, so compare the cached strands before and
-		// after.
+		// Fetching the history may reveal that a strand or its provider has changed. To detect that, compare the cached strands
+		// before and after the fetch.
 		strands := e.cachedStrands(historyCtx, id)
 		content.History, err = e.historyOf(historyCtx, r, before) // after an error, the page says that the history is missing
 		strandsChanged := strands != nil && !reflect.DeepEqual(strands, e.cachedStrands(historyCtx, id))

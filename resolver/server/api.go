@@ -49,8 +49,8 @@ type APIConfig struct {
 	// clients ignore the stale flag. The default is proof.MaxAge.
 	MaxStaleKeyAge time.Duration
 
-	// MissesPerSecond is the sustained rate of cache misses that one client address may cause. The burst allows for a whole
-	// batch. A single identifier may use a tenth of the rate and of the burst. A negative value means no limit.
+	// MissesPerSecond is the sustained rate of cache misses that one client address may cause. The burst is large enough for a
+	// whole batch. A single identifier may use a tenth of the rate and a tenth of the burst. A negative value means no limit.
 	MissesPerSecond int
 }
 
@@ -142,7 +142,8 @@ type resolverRecords struct {
 	resources *lookup.Resources
 	clock     interface{ Now() time.Time }
 
-	// The rate limits on cache misses, per client address and per address and identifier. Both are nil if misses are unlimited.
+	// These are the rate limits on cache misses. The first applies to each client address, and the second to each pair of address
+	// and identifier. Both are nil if misses are unlimited.
 	misses     *limit.RateLimiter
 	missesByID *limit.TokenBuckets[missedID]
 }
@@ -204,7 +205,7 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 		return nil, resolverRefusal(w.ID, p.withLimit(err, began))
 	}
 	if w.KeysOnly {
-		found.Strands = nil // if they were kept, a strand with a foreign provider would make the response incomplete
+		found.Strands = nil // a strand with a foreign provider would make the response incomplete
 	}
 	if w.HidesStaleness {
 		if err := p.dropOutdated(found, w.NoMetadata); err != nil {
@@ -253,15 +254,15 @@ func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit extends a timeout error's message with the name and value of the setting that caused the timeout. The time argument
-// is when the lookup started.
+// withLimit adds the name and value of the responsible setting to the message of a timeout error. The parameter "began" is the
+// time at which the lookup started.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {
 		return err
 	}
 
-	named := *e // copy it, because other lookups share the error
+	named := *e // copy the error, because other lookups share it
 	switch {
 	case time.Since(began) >= p.Deadline:
 		named.Detail += fmt.Sprintf(" (this resolver's setting 'deadline' is %s)", p.Deadline)
@@ -332,8 +333,8 @@ func viewOf(r *resolver.Result) *view.Record {
 		v.Keys = lookup.KeysExcludingStolen(v, r.Keyring)
 	}
 
-	// A strand points to data in a provider's vault. The resolver's result holds the strand's full URLs, but a view holds the
-	// provider's base URLs, and rendering appends the strand's path. So remove the path here.
+	// A strand points to data in a provider's vault. The resolver's result holds the strand's full URLs. A view must hold only
+	// the provider's base URLs, because rendering appends the strand's path. Remove that path from each URL here.
 	for _, s := range r.Strands {
 		shown := view.Strand{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
 		shown.Digest = s.Digest

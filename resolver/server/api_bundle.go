@@ -15,11 +15,11 @@ import (
 )
 
 // bundle handles GET /v1/records/{did}/bundle at a resolver. A bundle is the proof of a record against its registry's
-// transparency log. A long bundle has several pages. The resolver fetches and verifies all pages, and sends the requested one, as
-// a node does.
+// transparency log. A long bundle has several pages. The resolver fetches and verifies all pages. Like a node, it then sends only
+// the requested page.
 //
-// A bundle also proves the history of the registry's policy (its signed settings). A node skips the first policy_from entries of
-// that history. A resolver ignores the parameter, and sends them all.
+// A bundle also proves the history of the registry's policy (its signed settings). The query parameter "policy_from" tells a node
+// how many entries of that history to skip. A resolver ignores the parameter, and sends all entries.
 func (p *resolverRecords) bundle(c *echo.Context) error {
 	r := c.Request()
 	id, err := lookup.ParseIDParam(c)

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// This file lists the countries that a resolver serves, and their providers (which run vaults) and attestors (which confirm
-// identities), for the explorer and the web wallet.
+// This file lists the countries that a resolver serves, and their providers and attestors. Providers run vaults, and attestors
+// confirm identities. The explorer and the web wallet use these lists.
 //
 // A resolver learns the countries from the root zone, the signed list of all registries. A resolver without a root zone is
 // "pinned": it takes the keys and nodes from a local trust file.
@@ -89,9 +89,9 @@ const (
 
 // ActiveOrganisations returns a country's active providers or attestors. Each record is verified, but the list is not: a node can
 // omit an organisation, though it cannot add one. An error means that the list is incomplete, for example because it exceeds
-// 1,000 entries. The organisations that were verified are then still returned.
+// 1,000 entries. Even with an error, the organisations that were verified are returned.
 //
-// The registry scans all its organisations for this list, at 10,000 per second under its default rate limit.
+// To build this list, the registry scans all its organisations. Its default rate limit allows it to scan 10,000 per second.
 func (s *Server) ActiveOrganisations(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
 	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 
@@ -109,7 +109,7 @@ func (s *Server) ActiveOrganisations(ctx context.Context, c Country, role regist
 	return slices.DeleteFunc(found, func(r *resolver.Result) bool { return r == nil }), err
 }
 
-// verifyListed verifies an organisation that a node has listed. The result is nil if it is not active in this role.
+// verifyListed verifies an organisation that a node has listed. It returns nil if the organisation is not active in this role.
 func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry, role registry.Role) (*resolver.Result, error) {
 	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
 	party := resolver.Party(r, err)

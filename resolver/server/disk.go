@@ -59,7 +59,7 @@ func (b *backgroundErrors) recent() error {
 }
 
 // open is like pebble.Open, but returns at the first background error. The pebble.Open call cannot be interrupted, so it keeps
-// trying in the background. If it succeeds later, the database is closed again.
+// trying in the background. If that call succeeds later, the database is closed again.
 func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, error) {
 	var db *pebble.DB
 	opened := make(chan error, 1)
@@ -75,7 +75,7 @@ func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, err
 	case err := <-b.first:
 		go func() {
 			if <-opened == nil {
-				_ = db.Close() // nothing was written to it
+				_ = db.Close() // nothing was written to the database
 			}
 		}()
 		return nil, err

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// This file reports to /readyz whether the resolver's store can be read. A load balancer sends no lookups to a resolver that is
-// not ready, so no lookup would ever show that a fault has ended. Each readiness check therefore retries the failed read.
+// This file reports to /readyz whether the resolver's store can be read. Each readiness check retries the read that failed.
+// Lookups cannot show that the fault has ended, because a load balancer sends none to a resolver that is not ready.
 
 // damageAdvice tells the operator what to do if records/, the Pebble database, is corrupt. The resolver does not delete the
 // database by itself, because it is more than a cache: it also stores how many log entries the resolver has seen for each record.

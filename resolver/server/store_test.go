@@ -34,8 +34,8 @@ func mustSucceed(err error) {
 // setOne is an update that stores a value of one byte.
 func setOne([]byte) []byte { return []byte{1} }
 
-// A sweep deletes cached responses above a given age, but leaves the store's other shelves (kinds of data) alone. A store on a
-// full disk can be read, but not written.
+// A sweep deletes the cached responses that exceed a given age. It keeps the store's other kinds of data, which are on other
+// shelves. A store on a full disk can be read, but not written.
 func TestSweepDeletesOnlyExpiredAnswers(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
@@ -85,7 +85,7 @@ func TestCorruptTableMakesHealthCheckFail(t *testing.T) {
 	}
 }
 
-// fullDiskFS is a file system on which creating a table file fails with ENOSPC while its full field is set.
+// fullDiskFS is a file system on which creating a table file fails with ENOSPC while the "full" field is set.
 type fullDiskFS struct {
 	vfs.FS
 	full *atomic.Bool
@@ -98,7 +98,7 @@ func (d fullDiskFS) Create(name string, category vfs.DiskWriteCategory) (vfs.Fil
 	return d.FS.Create(name, category)
 }
 
-// If Pebble has no space to flush a table, the store returns errors instead of waiting for it.
+// If Pebble has no space to flush a table, the store returns errors instead of waiting for the flush.
 func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	t.Parallel()
 	disk := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}

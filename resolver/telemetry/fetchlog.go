@@ -20,7 +20,7 @@ import (
 
 const (
 	repeatAfter    = time.Minute // minimum interval between log lines for one kind of failure in one country
-	shortestOutage = time.Second // so that one failing record among good ones does not cause repeated recovery messages
+	shortestOutage = time.Second // keeps one failing record among good ones from causing repeated recovery messages
 )
 
 // FetchLogger logs and counts the results of a resolver's fetches. It is safe for concurrent use.

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// remembered is the time for which the warning about an unknown log stays active after the latest lookup. It exceeds the
+// remembered is how long the warning about an unknown log stays active after the latest lookup. This time is longer than the
 // resolver's longest backoff.
 const remembered = 15 * time.Minute
 
@@ -31,7 +31,8 @@ func (f *File) ObserveFetch(country registry.Country, failure *resolver.Error) {
 	}
 }
 
-// Warnings returns warnings for the operator if the file has become unusable, or if ObserveFetch has found that it lacks a log.
+// Warnings returns warnings for the operator if the file has become unusable, or if ObserveFetch has found a log that the file
+// does not list.
 func (f *File) Warnings() []string {
 	warnings := f.watched.Warnings("trust")
 	for country, value := range f.unknown.Range {

@@ -37,7 +37,7 @@ const (
 
 const (
 	freshFor       = 90 * time.Second // a usable row includes every change older than this
-	lease          = 10 * time.Second // how long a heartbeat is valid; freshFor-lease must cover the 60 s between an idle registry's seals
+	lease          = 10 * time.Second // a heartbeat's lifetime; freshFor minus lease must cover an idle registry's 60 s between seals
 	heartbeatEvery = 2 * time.Second
 )
 
@@ -71,8 +71,8 @@ func (w *Watch) reportResult(r *row, found LookupResult, changed []recorddiff.Ch
 
 var digestSeed = maphash.MakeSeed()
 
-// digestOf hashes a whole lookup result except its proof. The hash covers more than recorddiff.Facts, which leaves out finalAt
-// and whether a strand has an outage.
+// digestOf hashes a whole lookup result except its proof. Unlike recorddiff.Facts, the hash covers the field "finalAt" and
+// whether a strand has an outage.
 func digestOf(found LookupResult) uint64 {
 	if found.Refusal != nil {
 		return maphash.String(digestSeed, string(found.Refusal.Kind)+string(found.Refusal.Country))

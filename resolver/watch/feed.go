@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file follows a country's change feed if that is cheaper than polling in rounds, and decides from the changes which rows
-// need a lookup. resolver.Resolver.Changes documents the feed's guarantees.
+// This file follows a country's change feed if that is cheaper than polling in rounds. It uses the feed's changes to decide which
+// rows need a lookup. The feed's guarantees are documented at resolver.Resolver.Changes.
 
 const (
 	// followFrom is the number of rows that must depend on a country before its log is followed. The threshold grows in
@@ -30,7 +30,7 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // only for countries whose log is followed without errors, and has no pending pages
+	asOf     map[registry.Country]wire.Time // has a country only while its log is followed without errors and has no pending pages
 }
 
 // page is the result of one Resolver.Changes call.
@@ -164,8 +164,8 @@ func (r *row) want(p priority) {
 	r.tracked = false
 }
 
-// track records which tokens and countries a row's new result depends on, and when the row is next due. The time argument is when
-// the lookup started.
+// track records which tokens and countries a row's new result depends on, and when the row is next due. The parameter "began" is
+// the time at which the lookup started.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
 	if found.Tokens != nil { // nil if a provider's country is down, for example; the old tokens then still reveal a removed key
@@ -189,7 +189,7 @@ func (r *row) track(found LookupResult, began time.Time) {
 	}
 
 	// Look each row up daily, because the log does not show when a node hides a strand. Jitter spreads out these lookups. Also
-	// look the row up at finalAt, because the log does not show that this time has passed.
+	// look the row up at record.FinalAt, because the log does not show when a change becomes final.
 	r.due = wire.Time(registry.MillisOf(r.asOf.Millis().Time().Add(18*time.Hour + rand.N(6*time.Hour))))
 	if record.FinalAt != 0 {
 		r.due = min(r.due, record.FinalAt)

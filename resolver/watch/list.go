@@ -38,7 +38,7 @@ type row struct {
 
 	tokens    []string           // from the last result that had tokens: see resolver.Result.Watch
 	countries []registry.Country // the countries of the record and its providers
-	tracked   bool               // the feed will list one of the tokens for any change since the last result
+	tracked   bool               // true if the feed will report every change since the last result, under one of the tokens
 	asOf      wire.Time          // the last result includes every change up to this time
 	due       wire.Time          // once asOf passes this time, the row needs a lookup even without a change
 

@@ -18,7 +18,7 @@ type LogReader struct {
 	IDs          []registry.ID // the records to show; empty means all
 }
 
-// Read calls onEvent for each log entry that matches IDs. In the entries of those records, it fills in Event.ID.
+// Read calls onEvent for each log entry that matches j.IDs. It sets Event.ID in the entries that belong to those records.
 func (j LogReader) Read(ctx context.Context, onEvent func(wire.Event) error) (err error) {
 	known := map[wire.Subject]registry.ID{}
 	for _, id := range j.IDs {

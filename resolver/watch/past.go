@@ -18,8 +18,9 @@ import (
 // shortGap is the number of log entries that can be read in about the time that another request takes.
 const shortGap = 1000
 
-// Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. So it is done
-// only for a few identifiers, and only if the log would take long to read. The help text of "dcann watch" states both limits.
+// Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. The reader
+// therefore locates entries only for a few identifiers, and only if the whole log would take long to read. The help text of
+// "dcann watch" states both limits.
 const (
 	maxLocated = 10
 	longLog    = 50_000
@@ -31,9 +32,9 @@ type span struct{ first, last uint64 }
 // errUnlisted means that a record has moved, so its history does not give the positions of all its log entries.
 var errUnlisted = errors.New("the record has moved")
 
-// readPast calls the show function for the records' published log entries, and for some unrelated entries in between. It returns
-// the cursor from which the caller must continue. The cursor is the start of the log if locating the entries is not worthwhile,
-// if a passport has moved or was erased, or if there is no published log.
+// readPast calls the callback for the records' published log entries, and for some unrelated entries in between. It returns the
+// cursor from which the caller must continue. That cursor is the start of the log in three cases: locating the entries is not
+// worthwhile, a passport has moved or was erased, or there is no published log.
 func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
 	if len(ids) > maxLocated {
 		return wire.Cursor{}, nil
@@ -55,7 +56,7 @@ func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wi
 	}
 	spans, end, err := locate(ctx, reg, ids)
 	if err != nil || end == 0 {
-		return wire.Cursor{}, nil // fall back to reading the whole log; if the failure persists, that read reports it
+		return wire.Cursor{}, nil // fall back to reading the whole log, which reports the failure if it persists
 	}
 
 	for _, part := range joinSpans(spans, end) {

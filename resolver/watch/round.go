@@ -91,7 +91,7 @@ func (w *Watch) endRound() {
 		return
 	}
 
-	// Pause for as long as the next round is expected to take, at this round's time per row.
+	// Pause for as long as the next round is expected to take. The estimate uses this round's time per row.
 	again := 0
 	for _, r := range w.list.rows {
 		if w.needsRound(r) && again < round.looked {

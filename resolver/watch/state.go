@@ -16,7 +16,7 @@ import (
 //
 //	HASH.db          for a list in regular files; HASH covers their paths. Earlier releases also put unnamed lists here
 //	unnamed/HASH.db  for an unnamed list, such as a pipe; HASH covers its identifiers
-//	shared-HASH.db   the newest results of all versions of an unnamed list: see recorddiff.SharedResultsFile
+//	shared-HASH.db   each identifier's newest result, shared by all versions of an unnamed list: see recorddiff.SharedResultsFile
 
 // StateFileConfig determines the state file, in which a Watch stores the last results.
 type StateFileConfig struct {
@@ -85,8 +85,8 @@ func (w *Watch) defaultState(state StateFileConfig) (own string, shared recorddi
 }
 
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
-// change. Even so, a manual check of one identifier and a nightly job that reads a pipe get different files, so the check cannot
-// hide a change from the job.
+// change. These inputs still distinguish a manual check of one identifier from a nightly job that reads a pipe. The two get
+// different files, so the manual check cannot hide a change from the nightly job.
 func sharedName(state StateFileConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart
@@ -98,8 +98,8 @@ func sharedName(state StateFileConfig) string {
 	return fmt.Sprintf("shared-%.8x.db", hash.Sum(nil))
 }
 
-// removeUnused deletes the state files in dir that were last used before the given time. The shared file still has the results
-// for their identifiers. A file that cannot be deleted is left for the next run.
+// removeUnused deletes the state files in dir that were last used before the given time. Their results are not lost, because the
+// shared file has them too. A file that cannot be deleted is left for the next run.
 func removeUnused(dir string, before time.Time) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {

@@ -1,9 +1,9 @@
-// Package watch implements "dcann watch". A [Watch] resolves a list of identifiers, and reports how each result differs from the
-// previous one, which it stores in a state file. A [LogReader] reads the log entries of one registry.
+// Package watch implements "dcann watch". A [Watch] resolves a list of identifiers, and stores the results in a state file. It
+// reports how each result differs from the previous one. A [LogReader] reads the log entries of one registry.
 //
-// Start reading at Watch.run. Each identifier (a row) is polled in rounds (round.go), unless the verified change feed covers it
-// (feed.go). The state file holds only results, and each is stored after its changes were reported. Every run begins with a full
-// round, so killing the process loses no change.
+// Start reading at Watch.run. Each identifier has a row. A row is polled in rounds (round.go), unless the verified change feed
+// covers it (feed.go). Killing the process loses no change, for two reasons. A result is stored only after its changes were
+// reported, and every run begins with a full round. The state file holds nothing but results.
 package watch
 
 import (

@@ -38,14 +38,14 @@ func run(m *testing.M) (code int, err error) {
 		return 0, err
 	}
 
-	// Halve the link time by omitting debug information. This applies to everything that the tests build, including the README's
-	// commands.
+	// Halve the link time by omitting debug information. This applies to everything that the tests build, even to the builds that
+	// the README's commands start.
 	if os.Getenv("GOFLAGS") == "" {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
 
-	// Keep test commands out of the user's own wallet directory. Also disable waiting for proofs; only the manual's commands wait
-	// for them.
+	// Keep test commands out of the user's own wallet directory. Also keep them from waiting for proofs. Only the manual's
+	// commands wait for proofs.
 	os.Setenv("XDG_DATA_HOME", filepath.Join(sharedDir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 

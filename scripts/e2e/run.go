@@ -24,8 +24,8 @@ func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Timeout is how long Run lets a program run. It ends a program that hangs, such as a loop from the manual that waits for a
-// server.
+// Timeout is how long Run lets a program run. The limit stops a program that hangs, such as a loop from the manual that waits for
+// a server.
 const Timeout = 10 * time.Minute
 
 // Run runs a program and returns its output. If the program fails, Run fails the test and shows the output.
@@ -58,8 +58,8 @@ func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 	return p, ready.HTTP
 }
 
-// StartDcannServer starts a dcann server, and returns its base URL once it is ready. When the test ends, the server gets SIGTERM, and must
-// exit without an error.
+// StartDcannServer starts a dcann server, and returns its base URL once it is ready. When the test ends, the server gets SIGTERM,
+// and must exit without an error.
 func StartDcannServer(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
 	p, url := StartServer(t, Command(dir, env, proc.DcannBinaryPath(t), args...))

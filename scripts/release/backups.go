@@ -12,8 +12,8 @@ type backupJob struct {
 	words  string // the subcommand before "backup" or "restore", such as "gate "
 	config string
 
-	// increment is the kind of incremental backup that an extra timer makes each minute: "changes" or "journal". The timer and
-	// the backup flag have the same name. It is empty if there is no such timer.
+	// increment is the kind of incremental backup that an extra timer makes each minute: "changes" or "journal". This value is
+	// also the name of the timer and of the backup flag. It is empty if there is no such timer.
 	increment string
 }
 
@@ -40,7 +40,7 @@ var (
 // backupTimer is a timer, and the service that it starts.
 type backupTimer struct {
 	name           string
-	subject        string // what it backs up
+	subject        string // what the service backs up
 	flags          string
 	timer, service string // unit file templates
 }

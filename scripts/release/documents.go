@@ -11,8 +11,8 @@ import (
 
 const docDir = "share/doc/dcann/"
 
-// copied lists the repository files that a release ships, as pairs of glob and destination. If a * matches a subdirectory, the
-// copy keeps that subdirectory.
+// copied lists the repository files that a release ships, as pairs of glob and destination. If a "*" in a glob matches a
+// subdirectory, the destination keeps that subdirectory.
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
 	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"},
@@ -48,8 +48,8 @@ func (r *release) documents() (files []file, err error) {
 
 var relativeLink = regexp.MustCompile(`\]\([\w./-]+[#)]`)
 
-// relink finds a page's links to files that the release does not ship, and points them to the repository at this commit. The
-// "carried" parameter lists the shipped files.
+// relink rewrites a page's links to files that the release does not ship. The new links point to the repository at this commit.
+// The "carried" parameter lists the shipped files.
 func (r *release) relink(page file, carried []file) []byte {
 	return relativeLink.ReplaceAllFunc(page.content, func(link []byte) []byte {
 		to := path.Join(path.Dir(page.path), string(link[2:len(link)-1]))

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// The importer's tarball also contains the client. Both keep their paths from the repository, because the importer imports the
-// client by relative paths.
+// The importer's tarball also contains the client. In the tarball, the importer and the client have the same paths as in the
+// repository, because the importer imports the client by relative paths.
 const (
 	importerDir     = "apps/importer/"
 	clientDir       = "registry/client/js/"
@@ -63,8 +63,8 @@ func (r *release) importerFiles(version string, client []file) ([]file, error) {
 	return files, nil
 }
 
-// declareImporter generates the importer's TypeScript declarations next to its modules, with the client's compiler. The client's
-// declarations come from its tarball instead, because some of them are written by hand.
+// declareImporter generates the importer's TypeScript declarations next to its modules, with the client's compiler. It does not
+// generate the client's declarations, because some of those are written by hand. They come from the client's tarball.
 func (r *release) declareImporter() error {
 	types, err := filepath.Abs(filepath.Join(r.work, "types"))
 	if err != nil {

@@ -246,8 +246,8 @@ func TestRoffEscapesHelpText(t *testing.T) {
 	}
 }
 
-// The package must refuse to install while the shared user "dcann" owns a server's files, because that server could not start as
-// its own user. Shell functions fake the user management commands.
+// The package must refuse to install while the shared user "dcann" owns a server's files. The package runs each server as its own
+// user, and such a server could then not start. Shell functions fake the user management commands.
 func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
 		groupadd() { :; }
@@ -258,7 +258,7 @@ func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		users, shared string // the existing users, and the servers whose directories belong to dcann
-		list          string // the content of the file shared-user
+		list          string // the content of the file "shared-user"
 		refused       string // the servers that the refusal must name
 		created       string
 	}{

@@ -14,7 +14,7 @@ import (
 type unit struct {
 	name    string // without ".service"; also the name of the unit's user
 	content string
-	dirs    []string // the directories that it may write to; the first holds its data
+	dirs    []string // the directories that the server may write to; the first holds its data
 }
 
 type flagUnit struct{ name, what, command, dir string }
@@ -89,9 +89,10 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	return units, nil
 }
 
-// packaged adapts a unit that dcann has printed for use in a Linux package. It replaces the set-up steps in the unit's header,
-// because the package performs them. It enables PrivateTmp, which is safe because no installed file is in a temporary directory.
-// The packaged unit need not hide any files from the server, because each server has its own user.
+// packaged adapts a unit that dcann has printed, so that a Linux package can ship it. The changes are:
+//   - The set-up steps in the unit's header are replaced, because the package performs them.
+//   - PrivateTmp is enabled. This is safe because no installed file is in a temporary directory.
+//   - No files are hidden from the server, because each server has its own user.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)

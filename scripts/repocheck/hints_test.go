@@ -126,7 +126,8 @@ func readHints(t *testing.T) map[string]string {
 	return hints
 }
 
-// parseTagCall parses a call PACKAGE.NAME.Wrap(err, …). It returns "PACKAGE.NAME", and a placeholder for each argument after err.
+// parseTagCall parses a call of the form PACKAGE.NAME.Wrap(err, …). It returns "PACKAGE.NAME", and a placeholder for each
+// argument after the first.
 func parseTagCall(n ast.Node) (tag string, subjects []any) {
 	call, _ := n.(*ast.CallExpr)
 	if call == nil || len(call.Args) == 0 {

@@ -60,7 +60,8 @@ func TestPackagesAvoidVagueNamesAndHeavyImports(t *testing.T) {
 	}
 }
 
-// chainTo returns an import chain from the named package to one for which wanted() is true, or nil if there is none.
+// chainTo returns an import chain that starts at the named package, and ends at a package for which the callback returns true. It
+// returns nil if there is no such chain.
 func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[string]bool) []string {
 	if wanted(name) {
 		return []string{name}
@@ -133,8 +134,8 @@ func readImportGraph(t *testing.T, root string) importGraph {
 	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
 }
 
-// readPackages parses the Go files under root that the callback selects. It avoids "go list", because Go's test cache tracks the
-// files that a test opens, but not the files that its child processes open.
+// readPackages parses the Go files under root that the callback selects. It does not run "go list", because Go's test cache would
+// not notice changes then. The cache tracks the files that a test opens, but not those that a child process opens.
 func readPackages(t *testing.T, root string, wanted func(file string) bool) importGraph {
 	t.Helper()
 	h := importGraph{}

@@ -17,11 +17,18 @@ var shippedSources = []string{
 	"apps", "internal",
 }
 
-// pageMention matches docs/guides/keys.md, guides/keys.md after a space, runbook.md#a-full-disk, and
-// "A full disk" in docs/runbook.md. Its groups are the title, the path below docs, and the anchor.
+// pageMention matches a reference to a manual page in any of these forms:
+//
+//	docs/guides/keys.md
+//	guides/keys.md (only after a space)
+//	runbook.md#a-full-disk
+//	"A full disk" in docs/runbook.md
+//
+// Its groups are the title, the path below docs, and the anchor.
 var pageMention = regexp.MustCompile(`(?:"([^"\\\n]+)\\?" in )?(?:\sdocs/|docs/|\s)((?:[a-z-]+/)*[a-z-]+\.md)\b(?:#([a-z0-9-]+))?`)
 
-// TestCodeRefersOnlyToExistingManualPages checks that every manual page and section named in a message, help text, package or comment exists.
+// TestCodeRefersOnlyToExistingManualPages checks the references to the manual in messages, help texts, packages and comments.
+// Each page and section that they name must exist.
 func TestCodeRefersOnlyToExistingManualPages(t *testing.T) {
 	t.Parallel()
 	root := os.DirFS(e2e.RepoRoot())

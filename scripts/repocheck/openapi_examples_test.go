@@ -93,7 +93,7 @@ func TestOpenAPIErrorExamplesMatchTheCode(t *testing.T) {
 			if got.Type == wire.TypeBlank {
 				want = wire.BlankProblem(got.Status, got.Detail)
 			}
-			want.Instance = got.Instance // the server adds it
+			want.Instance = got.Instance // the server adds this field
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("example %s is %+v, want %+v", name, got, want)
 			}

@@ -69,8 +69,9 @@ func TestRestoreOntoNewServersNeedsFewCommands(t *testing.T) {
 	}
 }
 
-// Every section of docs/runbook.md must be linked from an alert. This keeps procedures for planned work off that page. Released
-// alert rules link to the sections, so no section may be renamed. TestCodeRefersOnlyToExistingManualPages checks the links.
+// Every section of docs/runbook.md must be linked from an alert. This rule keeps procedures for planned work out of the runbook.
+// No section may be renamed, because the alert rules of past releases link to the sections.
+// TestCodeRefersOnlyToExistingManualPages checks the links.
 func TestEveryRunbookSectionIsLinkedFromAnAlert(t *testing.T) {
 	t.Parallel()
 	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))

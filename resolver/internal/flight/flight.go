@@ -16,7 +16,7 @@ type Runner struct {
 	life context.Context
 	end  context.CancelFunc
 
-	mu      sync.Mutex // serialises Go and Close
+	mu      sync.Mutex // serialises the methods Go and Close
 	running sync.WaitGroup
 }
 

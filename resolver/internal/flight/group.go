@@ -49,9 +49,9 @@ func (g *Group[T]) Len() int {
 // MaxFlightsPerName is the number of flights with the same name that a QueueingGroup runs concurrently.
 const MaxFlightsPerName = 2
 
-// QueueingGroup deduplicates work for callers that cannot use work that began before their call. Such callers cannot join a
-// running flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per
-// round trip.
+// QueueingGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
+// flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per round
+// trip.
 type QueueingGroup[T any] struct {
 	runner *Runner
 	outage error
@@ -61,8 +61,8 @@ type QueueingGroup[T any] struct {
 	waiting map[string]*Flight[T] // queued; starts when a running flight with the same name ends
 }
 
-// NewQueueingGroup returns an empty QueueingGroup. If a flight fails with the given outage error, the queued flight fails with
-// the same error without running, so that its callers need not wait for a second timeout.
+// NewQueueingGroup returns an empty QueueingGroup. If a running flight fails with outageErr, the flight queued behind it does not
+// run, and fails with the same error. The callers of the queued flight then need not wait for a second timeout.
 func NewQueueingGroup[T any](r *Runner, outageErr error) *QueueingGroup[T] {
 	return &QueueingGroup[T]{runner: r, outage: outageErr, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
@@ -95,8 +95,8 @@ func (g *QueueingGroup[T]) Len() int {
 	return len(g.running) + len(g.waiting)
 }
 
-// enqueue returns nil if f may start now. Otherwise it returns the queued flight with this name. If no flight was queued, it
-// queues and returns f.
+// enqueue returns nil if f may start now. If f must wait and a flight with this name is already queued, enqueue returns that
+// flight. If no such flight is queued, enqueue queues f and returns it.
 func (g *QueueingGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -34,7 +34,8 @@ func (f LogFingerprint) Matches(known LogFingerprint) bool {
 		return f == known
 	}
 
-	// f is from an old cursor, and holds a proof's time. That is the last leaf's time, or a witness's slightly earlier time.
+	// f comes from a cursor in the old format, and holds the time of a proof. A proof's time is either the time of the last leaf,
+	// or the slightly earlier time of a witness.
 	later := known.UnixSeconds() - f.UnixSeconds()
 	return later == 0 || later == 1
 }

@@ -83,7 +83,8 @@ func (t *LastChangeTable) OldestKeptPosition() int64 {
 	return max(0, t.SummarizeChanges().To-t.capacity*3/4)
 }
 
-// Add extends the table at either end. If r neither overlaps nor adjoins the table, it replaces the table's content.
+// Add extends the table at either end. If r neither overlaps nor adjoins the table's range, Add replaces the table's content with
+// r.
 func (t *LastChangeTable) Add(r VerifiedRange) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {

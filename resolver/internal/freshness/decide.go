@@ -1,6 +1,6 @@
-// Package freshness decides whether a resolver may serve a cached response. The whole rule is in JudgeCachedResponse, which does no I/O: the
-// resolver gathers the facts in answercache_freshness.go. Package rollback lists the checks that a response must pass before it
-// is cached.
+// Package freshness decides whether a resolver may serve a cached response. The whole rule is in JudgeCachedResponse, which does
+// no I/O. The resolver gathers the inputs for that function in answercache_freshness.go. Package rollback lists the checks that a
+// response must pass before it is cached.
 package freshness
 
 import "time"
@@ -20,7 +20,7 @@ type TrustStatus int
 
 const (
 	KeysWithdrawn    TrustStatus = iota
-	KeysStillTrusted             // the root zone has changed, but still lists all the keys
+	KeysStillTrusted             // the root zone has changed, but still lists the keys that verified the response
 	SameTrust
 )
 
@@ -60,7 +60,7 @@ type CachedResponseFacts struct {
 	Zone  ZoneStatus
 
 	RecordChanged         bool // a later change to the record or one of its strands is known
-	ProviderChanged       bool // a strand's provider is known to have changed since
+	ProviderChanged       bool // a strand's provider is known to have changed since the fetch
 	CanRecomputeEndpoints bool // the response has the data to recompute that provider's endpoints
 }
 
@@ -72,11 +72,11 @@ type AgeLimits struct {
 	MaxStale   time.Duration // replaces TTL and MaxAge during an outage
 }
 
-// JudgeCachedResponse returns what to do with a cached response. Unless the facts change, a Fresh or Stale verdict is valid in the interval
-// [f.Fetched, validUntil).
+// JudgeCachedResponse returns what to do with a cached response. Unless the facts change, a Fresh or Stale verdict is valid in
+// the interval [f.Fetched, validUntil).
 //
-// During an outage, a response may still be served as stale after routine events: a new root zone that keeps its keys, one
-// restore, or a change to a provider. In the last case, the caller must withhold that provider's endpoints.
+// During an outage, a response may still be served as stale after these routine events: a new root zone that keeps the response's
+// keys, one restore, or a change to a provider. If a provider has changed, the caller must withhold that provider's endpoints.
 func JudgeCachedResponse(f CachedResponseFacts, l AgeLimits) (_ Verdict, validUntil time.Time) {
 	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == ConflictingZone
 	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != SameOrOlderZone

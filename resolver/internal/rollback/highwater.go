@@ -42,8 +42,9 @@ func ParseHighWaterMark(raw []byte) (c HighWaterMark, ok bool) {
 // ErrFewerEntries means that a proof has fewer entries than an earlier proof of the same subject.
 var ErrFewerEntries = errors.New("the proof has fewer entries than an earlier one")
 
-// Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge accepts a
-// lower count from a later timeline, so first call JudgeAfterRestore to find out whether a restore has lost a change.
+// Merge returns the high-water mark after a new proof. If the proof is a rollback, Merge returns the unchanged mark and an error.
+// Merge accepts a lower count from a later timeline, even if a restore has lost a change. Call JudgeAfterRestore first to detect
+// such a loss.
 func (c HighWaterMark) Merge(proved HighWaterMark) (HighWaterMark, error) {
 	switch {
 	case proved.Count < c.Count && proved.TimelineNumber <= c.TimelineNumber:

@@ -55,9 +55,9 @@ func EnoughWitnessesResponded(checkpoints []proof.Checkpoint, errs []error, need
 	return hasCheckpoint || allResponded || oneResponded && needsCosignatures
 }
 
-// HaveWitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. This matters if the
-// witnesses responded before the node did. A witness that was behind may have seen another branch since then, so its response
-// cannot rule out a fork.
+// HaveWitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least logSize leaves. This matters if
+// the witnesses responded before the node did. A witness with a smaller checkpoint may have seen another branch after it
+// responded, so its response cannot rule out a fork.
 func HaveWitnessesCaughtUp(logSize int64, checkpoints []proof.Checkpoint, errs []error) bool {
 	for i, c := range checkpoints {
 		if errs[i] == nil && c.Size < logSize {
@@ -74,8 +74,9 @@ type CurrentLog struct {
 	Restarted      string `json:"restarted,omitzero"` // origin of the previous log
 }
 
-// Next returns the current log after a proof against the checkpoint c. It returns false if a restore has replaced c's log. Such a
-// proof must be rejected, or a registry could continue both logs. stillTrusted says whether the trust file still lists l's log.
+// Next returns the current log after a proof against the checkpoint c. It returns false if a restore has replaced the log of that
+// checkpoint. Such a proof must be rejected, or a registry could continue both the old and the new log. stillTrusted says whether
+// the trust file still lists l.Origin.
 func (l CurrentLog) Next(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {

@@ -35,7 +35,7 @@ const (
 	Contradicts
 )
 
-// ContinuityWith compares this history with the history that a source registry had when the passport left it.
+// ContinuityWith compares this history with a source registry's copy, which ends when the passport left that registry.
 func (a MoveHistory) ContinuityWith(source MoveHistory) Continuity {
 	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
 	closed := source.Openings[source.Country] // the same part, as the source registry has it
@@ -49,9 +49,9 @@ func (a MoveHistory) ContinuityWith(source MoveHistory) Continuity {
 	return Contradicts
 }
 
-// continuesRepeated reports whether this history continues a repeated move. A move is repeated if the source registry lost it in
-// a restore, and then closed the passport again in a later timeline. The source's new history may then have any length. Its
-// original history is still valid, because the source's earlier log signed it.
+// continuesRepeated reports whether this history continues a repeated move. A move is repeated if the source registry lost the
+// move in a restore, and then closed the passport again in a later timeline. The source's new history may then have any length.
+// The history from before the restore is still valid, because it was signed in the source's earlier log.
 func (a MoveHistory) continuesRepeated(source MoveHistory) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the response was cached by an earlier release
@@ -72,8 +72,8 @@ func (a MoveHistory) continuesReclosed(source MoveHistory) bool {
 		return false
 	}
 
-	// If the source's closing is later than the one in this history, it replaces a closing that was lost. Otherwise the original
-	// closing survived the restore.
+	// Compare the source's closing time with the one in this history. If the source's time is later, the original closing was
+	// lost and replaced. If not, the original closing survived the restore.
 	closedAgain := source.ClosedAt[source.Country] > a.ClosedAt[source.Country]
 	return closedAgain && slices.Contains(a.Transfers, source.Head)
 }
@@ -90,17 +90,17 @@ func (a MoveHistory) includesLaterStay(destination MoveHistory) bool {
 	return false
 }
 
-// restoredSince reports whether a.Country's registry was restored after it closed the passport's earlier stay. The source
-// registry's history records that closing. If the source has purged its history, restoredSince reports whether a.Country's
-// registry was ever restored.
+// restoredSince reports whether the registry of a.Country was restored after it closed the passport's earlier stay. The timeline
+// of that closing comes from the source registry's history. If the source has purged its history, restoredSince reports whether
+// the registry of a.Country was ever restored.
 func (a MoveHistory) restoredSince(source MoveHistory) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
 
-// PredatesMoveFrom reports whether this history, which ends with a move abroad, is older than the passport's move out of the
-// source registry. That happens when a passport returns to a country, and a lagging node there still serves the "moved" pointer
-// from the first stay.
+// PredatesMoveFrom is called on a history that ends with a move abroad. It reports whether this history is older than the
+// passport's move out of the source registry. That happens when a passport returns to a country, and a lagging node there still
+// serves the "moved" pointer from the first stay.
 func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 	shown := a.Openings[a.Country]
 	known := source.Openings[a.Country]
@@ -111,8 +111,8 @@ func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 }
 
 // lacksStay reports whether this history lacks the passport's last stay in a source registry. If the source has purged its
-// history, lacksStay is true only if all stays in the source are missing. The reason is that the resolver's repair.Mark may then
-// be from an earlier stay, and would accept a truncated history.
+// history, lacksStay is true only if all stays in the source are missing. After a purge, the resolver's repair.Mark may come from
+// an earlier stay, and such a mark would accept a truncated history.
 func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
@@ -121,8 +121,8 @@ func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// CountLostMoves returns how many moves this history lacks. The lost moves are the first ones in the sources slice. A move is
-// missing if a restore has lost the passport's return from that source.
+// CountLostMoves returns how many moves this history lacks. The lost moves are the first ones in the "sources" slice. A move
+// counts as lost if a restore has lost the passport's return from the move's source registry.
 func (a MoveHistory) CountLostMoves(sources []MoveHistory) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

@@ -11,8 +11,9 @@ import (
 // RemovedKeys maps each accreditation key that a country's policies have removed to the time of its removal.
 type RemovedKeys map[jws.Multikey]registry.Millis
 
-// IsLastStatusSignedByRemovedKey reports whether the last accreditation status in entries was signed by a removed key, and logged
-// after that key's removal. Statuses from before the removal stay valid, as they did under the policy that the restore lost.
+// IsLastStatusSignedByRemovedKey reports whether the last accreditation status in the entries was signed by a removed key, and
+// logged after that key's removal. A status that was logged before the removal stays valid. It was also valid under the lost
+// policy that removed the key.
 func (r RemovedKeys) IsLastStatusSignedByRemovedKey(entries []proof.Entry) bool {
 	for _, e := range slices.Backward(entries) {
 		if status, err := registry.ReplayStatus([]byte(e.JWS)); err == nil {

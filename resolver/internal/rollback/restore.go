@@ -45,8 +45,8 @@ const (
 	NeedsRepair                 // the history differs: call OutstandingRepairs to decide
 )
 
-// JudgeAfterRestore compares a subject's newly proved state with its known high-water mark, and reports whether a restore between them has
-// lost a change.
+// JudgeAfterRestore compares a subject's newly proved state with its known high-water mark. It reports whether a change was lost
+// in a restore between the two proofs.
 func JudgeAfterRestore(f SubjectFacts) Verdict {
 	// A resolver that trusts a new log also accepts that log's policy and root zone version.
 	if !f.WasRegistryRestored() || f.Kind == Countrywide {
@@ -72,8 +72,8 @@ func JudgeAfterRestore(f SubjectFacts) Verdict {
 }
 
 // RequiredMarks returns the marks (summaries of proved history) that a record must satisfy, oldest first. The stored mark may be
-// nil. If the high-water mark is newer than the stored mark, the record must satisfy both. That can happen if an earlier release
-// wrote the high-water mark, or if a provider was proved without its history.
+// nil. If the high-water mark is newer than the stored mark, the record must satisfy both. The high-water mark can be newer if an
+// earlier release wrote it, or if a provider was proved without its history.
 func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, TimelineNumber: known.TimelineNumber}
 	switch {
@@ -108,8 +108,8 @@ func IsMarkApplicable(mark repair.Mark, timeline uint64) bool {
 
 // NeedsMark reports whether the resolver must store a repair.Mark for a proved record.
 func NeedsMark(record *proof.Subject) bool {
-	// If a record has only its create operation, a restore can only lose it entirely, and the high-water mark already detects
-	// that.
+	// If a record has only its create operation, a restore either keeps the record or loses all of it. The high-water mark
+	// already detects such a loss.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
 	// Keep the mark from before a purge, in case the destination country loses the passport's return in a restore.
 	purged := record.Status() == registry.Moved && record.History() == nil

@@ -23,10 +23,10 @@ const (
 	maxFailures = 10_000 // limit on the number of records in backoff, per country
 )
 
-// Breaker is the circuit breaker of one country. It also backs off single records that fail.
+// Breaker is the circuit breaker of one country. It also applies a backoff to single records that fail.
 //
-// Its methods take a configID, which is any comparable value that identifies the caller's configuration. That value is the
-// breaker's scope. A new configuration may have fixed the failures, so a new scope resets the breaker.
+// Its methods take a configID, which is any comparable value that identifies the caller's configuration. The breaker calls this
+// value its scope. A new scope resets the breaker, because the new configuration may have fixed the failures.
 type Breaker struct {
 	now func() time.Time
 
@@ -107,8 +107,8 @@ func (b *Breaker) IsCountryDown(configID any) bool {
 	return b.scope == configID && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether the next or running probe is likely to fail. Under steady traffic, a probe follows each pause,
-// so the outage has just been confirmed and failure is likely. After an idle period, the outage may have ended.
+// expectsFailure reports whether the next or running probe is likely to fail. Failure is likely under steady traffic: a probe
+// follows each pause, so the previous probe has just confirmed the outage. After an idle period, the outage may have ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -189,8 +189,9 @@ func (b *Breaker) leave(p *probe) {
 		return
 	}
 
-	// A probe can end without a ReportFetchResult. The next probe then starts without a pause, so no fetch is rejected. Steady traffic is
-	// normally detected from rejections, so update b.rejected here instead.
+	// The breaker normally detects steady traffic from rejected fetches. But if a probe ends without calling ReportFetchResult,
+	// the next probe starts without a pause, and no fetch is rejected. Update b.rejected here, so that the traffic still counts
+	// as steady.
 	if p != nil && p.began.Sub(b.rejected) <= steadyGap {
 		b.rejected = b.now()
 	}
@@ -222,7 +223,7 @@ func (b *Breaker) ReportFetchResult(configID any, recordID string, failure Failu
 	if len(b.records) >= maxFailures {
 		clear(b.records)
 	}
-	recordID = strings.Clone(recordID) // it may be a substring of a large request
+	recordID = strings.Clone(recordID) // recordID may be a substring of a large request
 	b.records[recordID] = b.records[recordID].prolonged(failure.Record, failure.Began, now)
 	return b.retryAfter(recordID, now)
 }

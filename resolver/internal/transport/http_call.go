@@ -112,8 +112,8 @@ func (t *httpCall) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	return &whole, nil
 }
 
-// isFinalRefusal reports whether the node itself has rejected a request, in which case it would reject a hedge too. A 429 is not
-// final.
+// isFinalRefusal reports whether the node itself has rejected a request. The node would then reject a hedge too. A 429 response
+// is not final.
 func isFinalRefusal(response *http.Response) bool {
 	isProblem := strings.HasPrefix(response.Header.Get("Content-Type"), "application/problem+json")
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests

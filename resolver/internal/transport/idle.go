@@ -21,9 +21,10 @@ type idleState struct {
 }
 
 // withIdleTimeout returns a context for one request. The context is cancelled once both the node and the request have been idle
-// for the timeout. The timeout adapts to the node's response times, but is never below the given minimum. Once a request has
-// timed out, the response times are unknown. One request at a time then gets the longest timeout, while the others still fail
-// early.
+// for the timeout. The timeout adapts to the node's response times, but is never below the given minimum.
+//
+// After a request has timed out, the node's measured response times cannot be trusted. One request at a time then gets the
+// longest timeout, to measure the node again. The other requests keep the normal timeout.
 func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
 	ctx, stopTimer := stall.WithIdleTimeout(ctx, limit, request, &n.activity)
@@ -48,8 +49,8 @@ func (n *Node) takeIdleLimit(least time.Duration) (limit time.Duration, measures
 
 	longest := max(least, min(idleStretch*least, hangsAfter))
 
-	// Keep distrusting the response times for slowMemory after a timeout, even if the node responds. It may be slow only for some
-	// requests.
+	// After a timeout, distrust the measured response times for at least slowMemory, even if the node responds. The node may be
+	// slow only for some requests.
 	inDoubt := n.idle.lastTimeout.After(n.all.lastDone) || time.Since(n.idle.lastTimeout) < slowMemory
 	if inDoubt && !n.idle.measuring && longest > least {
 		n.idle.measuring = true

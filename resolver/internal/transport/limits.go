@@ -16,7 +16,7 @@ const (
 	MaxQueued  = 1024 // includes the running fetches
 )
 
-// The errors of Limits.
+// The errors of FetchLimiter.
 var (
 	ErrQueueFull = errors.New("too many fetches are waiting")
 	ErrBusy      = cause.Timeout.Errorf("other fetches have not finished in time")

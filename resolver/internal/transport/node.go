@@ -13,8 +13,8 @@ const (
 	shortestStall = time.Second
 	longestStall  = 3 * time.Second
 
-	// waitingStall is the minimum stall time of a LongPoll request. It exceeds the usual wait for a checkpoint, but is short
-	// enough for a hedge to finish within a server's deadline of 3 s.
+	// waitingStall is the minimum stall time of a LongPoll request. It is longer than the usual wait for a checkpoint. It still
+	// leaves time for a hedge to finish within a server's deadline of 3 s.
 	waitingStall = 1500 * time.Millisecond
 )
 
@@ -58,8 +58,8 @@ type flow struct {
 }
 
 // slowMemory is how long a node is still treated as slow after its measured latency has dropped. Duplicate requests bypass the
-// node's longest queue, so the latency drops before that queue has drained. If the node counted as fast that early, duplicates
-// could exceed the budget, and would fill the shorter queues again.
+// node's longest queue, so the latency drops before that queue has drained. If the node counted as fast as soon as its latency
+// dropped, duplicates could exceed the budget and fill the shorter queues again.
 const slowMemory = 30 * time.Second
 
 // isSlow reports whether the average latency is high enough to look like a stall, or has been that high within the last

@@ -2,12 +2,12 @@ package transport
 
 import "time"
 
-// This file adapts the bulk requests of a batch, called groups, to the network link to their country.
+// This file adapts a batch's bulk requests to the speed of the network link to the country. A bulk request is called a group.
 //
 // A link can be slow because it loses packets or because it has little bandwidth, and a client cannot distinguish the two. Packet
-// loss limits each connection's rate, so more connections help. But many connections overflow the queue of a low-bandwidth link,
-// and concurrent single lookups then lose packets until they miss their deadline. So a slow link gets only a few connections, and
-// compression, which helps in both cases.
+// loss limits each connection's rate, so more connections help. But many connections overflow the queue of a low-bandwidth link.
+// Concurrent single lookups then lose packets until they miss their deadline. A slow link therefore gets only a few connections.
+// It also gets compression, which helps with both causes.
 
 const (
 	TargetGroupDuration = 2 * time.Second // how long one bulk request should take at most
@@ -19,7 +19,7 @@ const (
 // BulkRequestSizer sizes a batch's bulk requests (groups) according to the measured speed of the link to one country.
 type BulkRequestSizer struct {
 	Size      int  // the current maximum number of records in a group
-	Slow      bool // a group exceeded TargetGroupDuration; never reset: smaller groups finish sooner even on a slow link
+	Slow      bool // a group exceeded TargetGroupDuration. Stays set, since smaller groups are faster even on a slow link
 	Delivered int  // records that have arrived so far
 
 	largest int

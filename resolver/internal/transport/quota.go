@@ -97,9 +97,9 @@ func (n *Node) hasJustResponded() bool {
 	return time.Since(n.all.lastDone) < limitMemory
 }
 
-// leastLimited returns the index of the preferred node. If that node is rate-limited, it picks the node whose rate limit ends
-// first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently: they may be down, and
-// hedging will try them.
+// leastLimited returns the index of the preferred node, unless that node is rate-limited. In that case it picks the node whose
+// rate limit ends first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently, because
+// they may be down. Hedging will still try those nodes.
 func (c *Country) leastLimited(urls []string, preferred int) int {
 	best := preferred
 	if !c.Node(urls[best]).IsRateLimited() {
@@ -116,9 +116,9 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 	return best
 }
 
-// AwaitFailover reports whether a fetch may move on from its first node, and make another attempt at n. If both nodes are
-// rate-limited, the attempt is treated as a retry, so AwaitFailover waits for n's Retry-After and a retry token. Only ctx's
-// deadline bounds that wait.
+// AwaitFailover reports whether a fetch may move on from its first node, and make another attempt at this node. If both nodes are
+// rate-limited, the attempt counts as a retry. AwaitFailover then waits for this node's Retry-After period and for a retry token.
+// Only the deadline of ctx limits that wait.
 func (n *Node) AwaitFailover(ctx context.Context, firstNode *Node) bool {
 	if !hasRetryBudget(ctx) || !firstNode.IsRateLimited() || !n.IsRateLimited() {
 		return true

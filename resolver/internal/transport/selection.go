@@ -56,7 +56,7 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, firstIndex int, a
 const hangsAfter = 10 * time.Second
 
 // hangs reports whether urls[i] has probably failed. If so, trying another node is a failover and needs no hedging budget. The
-// time argument is when the caller started waiting for the node.
+// parameter "began" is the time at which the caller started waiting for the node.
 func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 	silent := min(c.Node(urls[i]).activity.IdleFor(), time.Since(began))
 	if silent >= hangsAfter || c.Node(urls[i]).hasTimedOut() {

@@ -59,7 +59,7 @@ type exchange struct {
 	ended    chan *httpCall
 
 	original *httpCall
-	latest   *httpCall // the original, until there is a hedge
+	latest   *httpCall // the newest hedge, or the original if there is no hedge yet
 	hedges   int
 	running  int
 	claim    claim

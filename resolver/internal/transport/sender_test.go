@@ -116,7 +116,7 @@ func TestOnlyNeedlessHedgesConsumeBudget(t *testing.T) {
 	})
 }
 
-// usually builds a Node whose history has many responses at this latency.
+// usually returns a Node that has already measured many responses with the given latency.
 func usually(latency time.Duration) *Node {
 	node := NewCountryState(time.Now).Node("a")
 	for range 50 {
@@ -246,8 +246,8 @@ func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 	})
 }
 
-// A lost long-poll request is hedged before a server's deadline would pass. If the request is not lost and the node is only
-// waiting, it is hedged at most once in that time, and only while the budget lasts.
+// A lost long-poll request is hedged before a server's deadline would pass. A request that is only waiting at the node is hedged
+// at most once before that deadline, and only while the budget lasts.
 func TestLostLongPollIsResentBeforeDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := usually(roundTrip)

@@ -111,7 +111,7 @@ func (f Facts) addContent(signed []byte) {
 		Roles        []string            `json:"roles"`
 		Endpoints    []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(signed, &c) // if a part cannot be decoded, a change in it is still reported as a new operation
+	_ = wire.Decode(signed, &c) // ignore errors: a change in a part that cannot be decoded still shows as a new operation
 
 	f["rotation-keys"] = strings.Join(c.Rotation, " ")
 	f["roles"] = strings.Join(c.Roles, " ")
@@ -144,11 +144,11 @@ func (f Facts) present() Facts {
 	return f
 }
 
-// Compare returns the changes between two lookup results, and the facts to compare the next result with. For an identifier's
-// first result, the earlier facts are nil, and there are no changes.
+// Compare returns the changes between two lookup results. It also returns the facts to store for the next comparison. For an
+// identifier's first result, the previous facts are nil, and there are no changes.
 //
-// If the record is not active, only the change of status is reported. The other facts are kept unless the record is erased, so
-// that a record that comes back is compared with its earlier content.
+// If the record is not active, only the change of status is reported. The record's other facts are kept, unless it is erased. If
+// the record becomes active again, it is then compared with its earlier content.
 func Compare(previous, current Facts) (changes []Change, toStore Facts) {
 	toStore = maps.Clone(current)
 	if previous == nil {

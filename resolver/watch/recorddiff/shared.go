@@ -10,11 +10,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// SharedResultsFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe,
-// to the next. The Store of such a list is named after the list's identifiers, and so starts empty whenever they change.
+// SharedResultsFile is the path of a file that holds the last results for an unnamed list, such as a pipe. The Store of an
+// unnamed list is named after the list's identifiers, so it starts empty whenever they change. The shared file keeps the results
+// across such changes.
 //
 // Each list still needs its own Store: two jobs with different lists must both report a change to a customer who is on both
-// lists. Such jobs may run concurrently, so the shared file is open only during a call. If the path is empty, nothing is stored.
+// lists. Such jobs may run concurrently, so the shared file is open only during a method call. If the path is empty, nothing is
+// stored.
 type SharedResultsFile string
 
 func (path SharedResultsFile) use(do func(*Store) error) error {
@@ -29,8 +31,8 @@ func (path SharedResultsFile) use(do func(*Store) error) error {
 	return errors.Join(err, s.Close())
 }
 
-// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups. If called later,
-// it could return a result from another job that is newer than those lookups.
+// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups. After the
+// lookups, another job may already have stored newer results, and LoadLastFacts would return those.
 func (path SharedResultsFile) LoadLastFacts(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {
@@ -55,8 +57,8 @@ func (path SharedResultsFile) Save(observations []Observation) error {
 	})
 }
 
-// since is like Compare, but compares with two earlier results: the list's own, and s.Shared. The user may have seen either one
-// last, so a difference from either is a change.
+// since is like Compare, but compares s.Facts with two earlier results: the one in the list's own Store, and s.Shared. A
+// difference from either result is a change, because we do not know which one the user saw last.
 func (s Observation) since(own Facts) (changes []Change, keep Facts) {
 	changes, keep = Compare(s.Shared, s.Facts)
 	if own == nil {

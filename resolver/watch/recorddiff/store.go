@@ -99,9 +99,9 @@ type Observation struct {
 	Shared Facts
 }
 
-// Update compares new results with the stored ones, and runs the callback for each. The callback gets the result's index, a flag
-// for an identifier's first result, and the changes. The results are stored only after all those calls have succeeded. After a
-// crash, a change may therefore be reported twice, but is never lost.
+// Update compares new results with the stored ones, and runs the callback for each. The callback gets the result's index, whether
+// this is the identifier's first result, and the changes. The results are stored only after all those calls have succeeded. After
+// a crash, a change may therefore be reported twice, but is never lost.
 func (s *Store) Update(observations []Observation, report func(i int, isFirst bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {

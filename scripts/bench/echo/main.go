@@ -100,8 +100,8 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 
 	header := answer.Header
 	maps.DeleteFunc(header, func(name string, _ []string) bool { return slices.Contains(hop, name) })
-	// As the node does, let net/http set Content-Length for a short body. Setting it here would add a ninth entry to the header
-	// map. A Go map is fastest with up to eight entries, so this handler would be slower than the node's.
+	// Let net/http set Content-Length for a short body, as the node does. Setting it here would add a ninth entry to the header
+	// map. That would make this handler slower than the node's, because a Go map is fastest with up to eight entries.
 	const autoLengthBytes = 2048
 	if len(answer.TransferEncoding) == 0 && len(body) > autoLengthBytes {
 		header["Content-Length"] = []string{fmt.Sprint(len(body))}

@@ -3,10 +3,10 @@
 //
 //	grow -data DIR -provider DID -n COUNT [-sample COUNT] [-population FILE]
 //
-// The create operations go through the state's own Apply, followed by a seal, so the rows, the log and the map are those of a
-// real registry. Two things differ. First, the signatures are random bytes, which a node serves unchecked but a verifying client
-// rejects. Second, most creates are applied in identifier order, which saves Pebble most of its compactions. The last eighth is
-// applied in random order, to fill Pebble's upper levels as real traffic does.
+// Grow passes the create operations to the state's own Apply method, and then adds a seal. The rows, the log and the map are
+// therefore those of a real registry, with two differences. First, the signatures are random bytes. A node serves them unchecked,
+// but a verifying client rejects them. Second, most operations are applied in identifier order, which saves Pebble most of its
+// compactions. The last eighth is applied in random order, to fill Pebble's upper levels as real traffic does.
 package main
 
 import (
@@ -151,7 +151,7 @@ func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Siz
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	batch := state.Batch{Time: w.time, Commands: commands}
 	_, _ = rand.Read(batch.Seed[:])                  // never fails
-	data, err := w.state.EncodeAndCacheBatch(&batch) // the store skips signature checks for entries that it encoded
+	data, err := w.state.EncodeAndCacheBatch(&batch) // the state does not check signatures in entries that it has encoded itself
 	if err != nil {
 		return nil, err
 	}

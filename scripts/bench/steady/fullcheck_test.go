@@ -80,7 +80,8 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 		return passport.NewReplaceGrantKeyOperation()
 	}
 
-	// Batches can be reordered, so submit the last change on its own. Its proof then shows that all changes are published.
+	// Batches can be reordered, so submit the last change on its own, after all others. Once that change has a proof, all changes
+	// are published.
 	rogue.Must(0, node.SubmitAll(size-1, change))
 	rogue.Must(0, node.SubmitAll(1, func(int) []byte { return change(size - 1) }))
 

@@ -17,7 +17,7 @@ import (
 type work struct {
 	name    string
 	figures []string                               // the names of the values that a round measures; lower is better
-	round   func(*measure.Node) ([]float64, error) // returns a value for each of figures
+	round   func(*measure.Node) ([]float64, error) // returns one value for each name in the "figures" field
 }
 
 // compare runs the same workloads on two dcann binaries in alternation, each with its own copy of the registry.

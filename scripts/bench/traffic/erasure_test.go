@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// removals is the number of strands to remove: enough that an erasure scrub rewrites every table of records, as in
-	// production.
+	// removals is the number of strands to remove. It is large enough that an erasure scrub rewrites every table of records, as a
+	// scrub in production does.
 	removals = 3000
 
 	// The defaults of a node, from docs/reference/configuration.md.

@@ -23,7 +23,7 @@ const (
 
 var benchmarks = []struct {
 	name, command string
-	last          string // a regular expression for the last figure in its output
+	last          string // a regular expression for the last figure in the command's output
 }{
 	{"table", `scripts/bench.sh --table -s 100 -l 1 -c "$DCANN"` + tiny, `(?s)batch of 100 .*longest pause.*DID resolution`},
 	{"size", `scripts/bench.sh --size -n 1000 -s 100` + tiny, `\| restart, ms \| \d+ \| \d+ \|`},
@@ -38,7 +38,7 @@ var benchmarks = []struct {
 	{"coalition", `scripts/coalition.sh 4 80`, `MiB`},
 }
 
-// The benchmarks run sequentially, because some have real deadlines. The bench.sh runs share their registries.
+// The benchmarks run sequentially, because some have real deadlines. All runs of bench.sh use the same registries.
 func TestEachBenchmarkRunsToCompletion(t *testing.T) {
 	testkit.SkipIfShort(t)
 	testkit.FailUnlessRoot(t)

@@ -86,7 +86,7 @@ func (c *checker) judgeAgain() {
 	c.mu.Unlock()
 
 	for _, s := range subjects {
-		if c.hasViolation[s] { // its violations are recorded already
+		if c.hasViolation[s] { // this history's violations are already recorded
 			c.mu.Lock()
 			c.subjects = append(c.subjects, s)
 			c.mu.Unlock()

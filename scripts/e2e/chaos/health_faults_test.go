@@ -115,8 +115,8 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	return p, heal()
 }
 
-// awaitService sleeps for t.hold. It then waits for a healthy leader, unless s.MayLead is set, and for the registry to accept and
-// prove a write. It returns an error if either wait times out.
+// awaitService sleeps for t.hold. Unless s.MayLead is set, it then waits for a healthy leader. Finally it waits for the registry
+// to accept and prove a write. It returns an error if either wait times out.
 func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
 	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a fit node leads", func() bool {

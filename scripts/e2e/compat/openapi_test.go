@@ -16,8 +16,8 @@ type object = map[string]any
 // openAPI is a whole OpenAPI file.
 type openAPI object
 
-// routes returns the routes of all OpenAPI files, with their parameters, requests and successful responses. Each server's own
-// tests check that it matches its file.
+// routes returns the routes of all OpenAPI files, with their parameters, requests and successful responses. Whether a server
+// matches its OpenAPI file is checked by that server's own tests.
 func routes(t *testing.T, v version) surface {
 	found := surface{}
 	for _, file := range v.productFiles(t, "/openapi.yaml") {

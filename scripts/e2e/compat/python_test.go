@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// listPythonNames prints the public names of the package and of its classes. Programs may pass arguments by name, so it also prints
-// the parameters.
+// listPythonNames is a script that prints the public names of the package and of its classes. It also prints parameter names,
+// because programs may pass arguments by name.
 const listPythonNames = `
 import inspect
 import dcann

@@ -87,7 +87,7 @@ func (s step) names(i item) bool {
 	return containsAny(s.terms, context)
 }
 
-// ownerSpellings returns the ways in which an upgrade step may write an item's owner. It may omit "dcann" from a command, the
+// ownerSpellings returns the ways in which an upgrade step may write an item's owner. A step may omit "dcann" from a command, the
 // method from a route, and the parent directories from a Go package.
 func ownerSpellings(owner string) []string {
 	if _, rest, ok := strings.Cut(owner, " "); ok {

@@ -9,7 +9,8 @@ import (
 
 // This file has the jobs that bootstrap a registry, back it up, and restore it after a loss.
 
-// enterDeployment makes each new shell start in the deployment directory, and define the guide's shell function "on".
+// enterDeployment makes each new shell start in the deployment directory. Each new shell also defines the guide's shell function
+// "on".
 func (o *operator) enterDeployment() {
 	o.prelude = "cd ~/dcann-deploy\n" + o.commandsOf("Run a command on a node")
 }
@@ -34,9 +35,8 @@ func found(o *operator) {
 	o.wantProof()
 }
 
-// awaitFoundersVotes waits until all members are voters. No command waits for this: "dcann cluster found" returns as soon as its
-// own node is ready. A node that missed the first election joins as a non-voter, which "dcann cluster status --check" reports as
-// healthy.
+// awaitFoundersVotes waits until all members are voters. No dcann command does this. "dcann cluster found" returns as soon as its
+// own node is ready. "dcann cluster status --check" accepts a node that missed the first election and has joined as a non-voter.
 func (o *operator) awaitFoundersVotes() {
 	o.t.Helper()
 	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")

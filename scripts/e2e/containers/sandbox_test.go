@@ -40,8 +40,8 @@ var buildRelease = sync.OnceValues(func() (string, error) {
 	return dir, err
 })
 
-// rerunInSandbox starts a container engine in new namespaces, and reruns the calling test inside them, using a release built from
-// the last commit.
+// rerunInSandbox starts a container engine in new namespaces, and reruns the calling test in those namespaces. The test uses a
+// release that is built from the last commit.
 func rerunInSandbox(t *testing.T, e engine) {
 	t.Parallel()
 	testkit.FailUnlessRoot(t)

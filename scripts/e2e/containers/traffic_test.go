@@ -56,7 +56,7 @@ func (o *operator) createPassports(count int) {
 	}
 }
 
-// wantAllPassports checks that the registry has each passport that it has acknowledged.
+// wantAllPassports checks that the registry still has every passport whose creation was acknowledged.
 func (o *operator) wantAllPassports() {
 	o.t.Helper()
 	c := o.newClient(client.Options{Retry: testkit.WaitTimeout, Consistency: wire.Linearizable})

@@ -31,8 +31,8 @@ type attack struct {
 	over      atomic.Bool
 	excuses   excuses
 
-	// restoring keeps a restore from overlapping with any move, or with updates in the restored country. A restore that lost a
-	// move would leave the passport with two home countries.
+	// The "restoring" lock keeps a restore from overlapping with any move, or with updates in the restored country. A restore
+	// that lost a move would leave the passport with two home countries.
 	restoring sync.RWMutex
 
 	mu        sync.Mutex

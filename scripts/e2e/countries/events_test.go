@@ -106,8 +106,9 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 	both(a.wires.Mend)
 }
 
-// lie makes the lying proxy serve altered bundles until the resolver has rejected them and the second callback has returned. It
-// then deletes any evidence at the resolvers and the gate, as their operators would, so that the country can lie again.
+// lie makes the lying proxy serve altered bundles. It waits until the resolver has rejected them, calls the "caught" callback,
+// and then stops the proxy's lies. Finally it deletes any evidence at the resolvers and the gate, as their operators would. The
+// country can then lie again in a later event.
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
 	a.liar.lie.Store(&lie)

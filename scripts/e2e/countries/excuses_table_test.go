@@ -33,8 +33,8 @@ func situationWith(e ...excuse) situation {
 	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
 }
 
-// The passport lives in xb. In each case, the resolver returns an error some seconds after it last verified the passport, and the
-// want field says whether that error is acceptable. An outage alone never excuses an error, because the resolver can serve its
+// The passport lives in xb. In each case, the resolver returns an error some seconds after it last verified the passport. The
+// "want" field says whether that error is acceptable. An outage alone never excuses an error, because the resolver can serve its
 // cached response.
 func TestHarnessClassifiesFailedLookups(t *testing.T) {
 	t.Parallel()
@@ -144,9 +144,9 @@ func TestHarnessClassifiesWithheldStrands(t *testing.T) {
 	}
 }
 
-// The resolver may withhold a strand without an excuse in only one case: an outage began after it verified a changed passport,
-// but before it verified the provider (in xb). In the table, "whole" is the last complete response, and "got" is the response
-// under test.
+// The resolver may withhold a strand without an excuse in only one case. The resolver has verified a changed passport, and an
+// outage begins before it can verify the provider (in xb). In the table, "whole" is the last complete response, and "got" is the
+// response under test.
 func TestHarnessClassifiesPartialResponses(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}

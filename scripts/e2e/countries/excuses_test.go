@@ -69,8 +69,8 @@ func (x *excuses) all() []excuse {
 const (
 	// noticed is the maximum delay before a server notices that a cause has begun or ended, even on a slow machine.
 	noticed = 20 * time.Second
-	// repeated bounds how long the resolver may return a cached failure. It caches a failure for a quarter of the time that the
-	// failure has lasted.
+	// The constant "repeated" limits how long the resolver may return a cached failure. The resolver caches a failure for a
+	// quarter of the time that the failure has lasted.
 	repeated = time.Minute
 	// outage is the longest time for which an event keeps a country from serving proofs.
 	outage = 90 * time.Second
@@ -113,16 +113,16 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// lately returns the time of the oldest failure that the resolver may still have cached. The argument is the time of the last
-// successful proof, because a proof clears the cached failures.
+// lately returns the time of the oldest failure that the resolver may still have cached. Pass the time of the last successful
+// proof. No cached failure is older than that, because a proof clears the cached failures.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }
 
 func (s situation) excusesSilence() bool { return s.has(s.asked, nil, resolverDown) }
 
-// excusesRefusal reports whether the resolver's error e is acceptable. The time argument is when the resolver last verified the
-// passport.
+// excusesRefusal reports whether the resolver's error e is acceptable. The parameter "proved" is the time at which the resolver
+// last verified the passport.
 func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 	switch e.Kind {
 	case registry.InTransit:
@@ -157,8 +157,8 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
 		// An outage can begin after the resolver verifies a changed passport, but before it verifies the provider. A passport
-		// also counts as changed if only its country differs. During a move, both countries serve the same transfer operation
-		// until the source closes the passport, so the sequence number may be unchanged.
+		// also counts as changed if only its country differs. That is because a move may leave the sequence number unchanged:
+		// until the source closes the passport, both countries serve the same transfer operation.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the second resolver of the chaos run, which follows the logs of all countries. It suffers the same faults as
-// the first, and its answers are judged by the same rules.
+// This file has the chaos run's second resolver, the follower, which follows the logs of all countries. It suffers the same
+// faults as the first resolver, and its responses are judged by the same rules.
 
 // resolvers returns the resolver, and the follower if there is one.
 func (n *network) resolvers() []*process {
@@ -22,8 +22,8 @@ func (n *network) resolvers() []*process {
 	return []*process{n.resolver, n.follower}
 }
 
-// compareResolvers checks that the follower renews the proof of an unchanged passport without fetching it, and that the plain
-// resolver does fetch it. Nothing else may request records from the second country meanwhile.
+// compareResolvers looks up an unchanged passport at both resolvers. The follower must renew the proof without a fetch, and the
+// plain resolver must fetch the passport again. Nothing else may request records from the second country meanwhile.
 func (a *attack) compareResolvers() {
 	unchanged := a.people[4] // its provider is in the same country
 	neighbour := a.people[1]

@@ -23,7 +23,7 @@ import (
 type liar struct {
 	*httptest.Server
 	of  *country
-	lie atomic.Pointer[func(*proof.Bundle)] // alters the bundles of records; nil while it is honest
+	lie atomic.Pointer[func(*proof.Bundle)] // alters the bundles of records; nil while the proxy is honest
 }
 
 // newLiar starts a liar for c, on an address that the network namespaces can reach.
@@ -70,8 +70,8 @@ func hideChange(b *proof.Bundle) {
 	b.Record.Map[len(b.Record.Map)-1]++
 }
 
-// fork signs a second log of the current size, whose seal has a different map root. It returns a lie that puts this fork into
-// every bundle.
+// fork signs a second log of the current size, whose seal has a different map root. It returns a function for liar.lie that puts
+// this fork into every bundle.
 func (n *network) fork(l *liar) func(*proof.Bundle) {
 	b, err := l.of.client.SubjectBundle(n.Ctx, merkle.Key{}, true)
 	n.Must(err)

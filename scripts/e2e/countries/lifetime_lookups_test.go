@@ -115,9 +115,9 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. With the
-// default zone refresh interval, a resolver may take a minute to learn of a new country. The watchers of such a resolver are
-// therefore skipped until they have a first result.
+// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. It skips
+// some watchers that have no result yet: those whose resolver has the default zone refresh interval. Such a resolver may take a
+// minute to learn of a new country.
 func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {

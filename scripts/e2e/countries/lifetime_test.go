@@ -24,8 +24,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestLookupsStayCorrectThroughoutFederationLifetime runs the manual's procedures in sequence on one federation, while resolvers are queried for passports.
-// It fails on a wrong result, or on an outage that does not end. With -v, it prints the length of the lookup outage in each step.
+// TestLookupsStayCorrectThroughoutFederationLifetime runs the manual's procedures in sequence on one federation, while resolvers
+// are queried for passports. It fails on a wrong result, or on an outage that does not end. With -v, it prints the length of the
+// lookup outage in each step.
 func TestLookupsStayCorrectThroughoutFederationLifetime(t *testing.T) {
 	testkit.SkipIfShort(t)
 	withNetwork(t, false, func(n *network) {
@@ -93,8 +94,8 @@ func (f *lifetime) step(name string, procedure func()) {
 }
 
 // settle waits until lookups work after the board's last decision, and then checks that a write succeeds. The write comes last
-// because it triggers a checkpoint. That checkpoint could end an outage, and so hide that an idle registry would never have
-// recovered.
+// because it triggers a checkpoint, and a checkpoint can end an outage. An earlier write could therefore hide an outage from
+// which an idle registry would never recover.
 func (f *lifetime) settle() {
 	f.awaitZone(f.lookups.resolvers[1])
 	f.lookups.await()
@@ -207,8 +208,8 @@ func (f *lifetime) publishOverlappingEntries() {
 	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem,xa/stolen.pem")
 }
 
-// withdrawKey follows the manual's "Withdrawing an accreditation key", but leaves the zone entry unpublished, so that it is still
-// pending when the registry is lost.
+// withdrawKey follows the manual's "Withdrawing an accreditation key", but does not publish the zone entry. The entry is
+// therefore still pending when the registry is lost.
 func (f *lifetime) withdrawKey() {
 	f.submitPolicy("--accreditation xa/accreditation.pem,xa/accreditation-2.pem --withdraw xa/stolen.pem")
 	f.waiting = f.entry("")
@@ -385,8 +386,8 @@ func (f *lifetime) restoreAfterTakeover() {
 	f.resetAndRestore()
 	entry := f.entry("")
 
-	// The leader stops waiting for cosignatures long before a real board would decide. To simulate that, wait until the new log
-	// is published without cosignatures, and is idle.
+	// In practice, the leader stops waiting for cosignatures long before the board decides. To simulate that delay, first wait
+	// until the new log is published without cosignatures and is idle.
 	f.await(f.first.nodes[0].url()+wire.PathCheckpoint, "")
 	f.publish(entry)
 	f.expectBothKeys()

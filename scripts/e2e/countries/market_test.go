@@ -160,8 +160,8 @@ func (a *attack) trade(c *customer, zone *federation.Follower) {
 	}
 }
 
-// use reads under a grant for a while, and then revokes it. It returns an error only if the company cannot get access at the
-// start. Each call creates a new resolver, which holds no evidence of earlier forks.
+// use reads under a grant for a while, and then revokes the grant. It returns an error only if the company cannot get access at
+// the start. Each call creates a new resolver, which holds no evidence of earlier forks.
 func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) error {
 	r := resolver.New(zone, resolver.Options{MaxStale: time.Hour})
 	defer r.Close()

@@ -55,7 +55,7 @@ func (p *process) url() string { return "http://" + p.address }
 // maxHosts is enough for ten nodes, four cosigners and two resolvers.
 const maxHosts = 16
 
-// withNetwork calls play with a new network: in network namespaces if netns is set, otherwise on loopback.
+// withNetwork runs the callback with a new network. The network uses network namespaces if netns is set, and loopback if not.
 func withNetwork(t testing.TB, netns bool, play func(*network)) {
 	t.Helper()
 	sitetest.RunScenario(t, sitetest.BinaryPath(t), func(d *sitetest.Scenario) {

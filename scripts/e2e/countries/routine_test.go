@@ -21,9 +21,10 @@ import (
 
 // This file has the routine events. Each is done with the commands of the runbook.
 
-// stopCosigners stops a witness and the auditor for more than 30 s, after which leaders publish without a cosigner quorum. The
-// country that runs the witness does not need its cosignature, and so lacks only the auditor's. The auditor restarts 3 s before
-// the witness, so the other countries briefly lack only the witness's cosignature.
+// stopCosigners stops a witness and the auditor for more than 30 s. After that time, leaders publish without a cosigner quorum.
+//
+// The country that runs the witness does not need that witness, so it lacks only the auditor's cosignature. The other countries
+// lack both. The auditor restarts 3 s before the witness, so they briefly lack only the witness's cosignature.
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Kill()
 	a.killed(34*time.Second, nil, auditor)
@@ -120,8 +121,8 @@ func (a *attack) rotateLog(c *country) {
 	}
 }
 
-// restore restores all nodes of a country from a backup. The restore loses an update of one passport, which the resolver had
-// already verified. Only lookups of that passport may fail, and only until its holder resubmits the update.
+// restore restores all nodes of a country from a backup. The restore loses one passport update that the resolver had already
+// verified. Only lookups of that passport may fail, and only until its holder resubmits the update.
 func (a *attack) restore(c *country) {
 	a.restoring.Lock()
 	defer a.restoring.Unlock()

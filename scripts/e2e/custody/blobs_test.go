@@ -20,8 +20,8 @@ import (
 
 // blobs gives direct access to the file contents that a gate stores on disk or in a bucket.
 type blobs interface {
-	// each passes every blob to the callback. If the callback returns true, the returned bytes replace the blob, and nil deletes
-	// it.
+	// The method "each" passes every blob to the callback. If the callback returns true, the returned bytes replace the blob.
+	// Returning nil and true deletes the blob.
 	each(ctx context.Context, change func([]byte) (_ []byte, changed bool)) error
 }
 

@@ -32,9 +32,9 @@ type leaver struct {
 	content digest
 }
 
-// jumpClock sets the clocks of a vault's gates a year ahead in the middle of an upload, restarts a gate, and corrects the clocks.
-// The provider erases one customer before the restart and one after it. Each erasure makes the gate run all jobs that appear to
-// be due.
+// jumpClock sets the clocks of a vault's gates a year ahead in the middle of an upload. It then restarts a gate, and corrects the
+// clocks. The provider erases one customer before the restart, and another after the restart. Each erasure makes the gate run all
+// jobs that appear to be due.
 func (r *run) jumpClock(v *vault) {
 	s := r.ensureFileAndGrant(r.strandAt(v))
 	p := r.liveGrant(s)

@@ -48,8 +48,8 @@ func (s *strand) add(name string, content digest, res result) {
 	})
 }
 
-// act runs a command, and passes the result of each attempt to the callback. It retries until the command succeeds. It makes only
-// one attempt if a breakpoint is set, or if a move may have frozen the strand.
+// act runs a command, and passes the result of each attempt to the callback. It normally retries until the command succeeds. It
+// makes only one attempt if a breakpoint is set, or if a move may have frozen the strand.
 func (r *run) act(kind string, s *strand, record func(result), who, format string, args ...any) (res result) {
 	a := r.breakpoint
 	r.breakpoint = nil

@@ -53,8 +53,8 @@ type write struct {
 	when         span
 	acked        bool // the command has succeeded, or the file was seen with this content
 	inMove       bool // a move of the strand was under way
-	willRollBack bool // the store that received it will be rolled back
-	lost         bool // it was rolled back, within a period that the wallet has warned of
+	willRollBack bool // the store that received the write will be rolled back
+	lost         bool // the write was rolled back, in a period that the wallet has warned of
 	damaged      bool // the run has damaged its blob
 }
 
@@ -121,8 +121,8 @@ func (f *file) last() *write {
 	return f.writes[len(f.writes)-1]
 }
 
-// Each case gives the last write, the content found afterwards, and the expected failure, or "" for none. The wallet has warned
-// that writes may be lost in the time span that at(10) returns.
+// Each case gives the last write, the content found afterwards, and the expected failure ("" for none). The wallet has warned
+// that writes in the time span at(10) may be lost.
 func TestHarnessClassifiesLostAndDamagedFiles(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
 	tests := map[string]struct {

@@ -35,8 +35,8 @@ const (
 	answered moment = "before the answer arrives"
 )
 
-// breakpoint pauses one of a command's requests at a given moment, and calls onHit. It is triggered by the command's own
-// progress, so that no fault depends on the speed of the machine.
+// breakpoint pauses one of a command's requests at a given moment, and calls onHit. The command's own progress triggers the
+// breakpoint, so no fault depends on the speed of the machine.
 type breakpoint struct {
 	wants  func(body []byte) bool // called for each mutating request, until it returns true
 	moment moment

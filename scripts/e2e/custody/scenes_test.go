@@ -320,8 +320,8 @@ func (r *run) rollBackStore(v *vault) {
 	v.willRollBack = false
 
 	// Check the companies' access first, because the wallet would resend a lost revocation. The gate that committed the
-	// revocation must never honour the grant. As documented, the vault's other gates may honour it until the committing gate has
-	// compared its revocation journal with the store.
+	// revocation must never honour the grant. The vault's other gates may honour the grant for a while, as documented. They must
+	// stop once the committing gate has compared its revocation journal with the store.
 	if ended.by != nil {
 		v.serving.Store(ended.by)
 		r.expectRefused(ended, readAfterLoss)
@@ -343,9 +343,9 @@ func (r *run) rollBackStore(v *vault) {
 	}
 }
 
-// moveAway moves a strand out of a vault whose store is about to be rolled back. One device issues a grant, and the other
-// replaces it during the move. The companies switch to the new vault at once, because after the rollback the old vault cannot
-// refer them to the replacement grant.
+// moveAway moves a strand out of a vault whose store is about to be rolled back. One device issues a grant, and the other device
+// replaces that grant during the move. The companies switch to the new vault at once. After the rollback, the old vault could no
+// longer refer them to the replacement grant.
 func (r *run) moveAway(s *strand) {
 	devices := pick(r, [][2]string{{"laptop", "phone"}, {"phone", "laptop"}})
 	r.onlyDevice = devices[0]
@@ -361,9 +361,9 @@ func (r *run) moveAway(s *strand) {
 	}
 }
 
-// loseArrival moves a strand, and then rolls the new vault back to before the move. The files were written before the period that
-// the rollback loses, so they must be recoverable from the old vault. Grants cannot be recovered, so the holder revokes them
-// first.
+// loseArrival moves a strand, and then rolls the new vault back to before the move. The files are older than the period that the
+// rollback loses, so the old vault has them, and the holder must be able to recover them from there. Grants cannot be recovered,
+// so the holder revokes them first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
 	r.random.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })
@@ -432,8 +432,8 @@ func (r *run) corruptBlobs(v *vault) {
 	}
 }
 
-// moveDamaged moves a strand with a damaged file that has not been read yet. The move must fail and name the file, and the holder
-// then finishes it with --abandon.
+// moveDamaged moves a strand with a damaged file that has not been read yet. The move must fail and name the file. The holder
+// then finishes the move with --abandon.
 func (r *run) moveDamaged() {
 	s := r.ensureFileAndGrant(r.strandAt(pick(r, []*vault{r.own, r.database})))
 	name := r.putNew(s, r.anySize())

@@ -25,7 +25,7 @@ type vault struct {
 	blobs        blobs                          // nil if an upstream server stores the files
 	pair         *storagetest.PrimaryAndStandby // nil unless the store is PostgreSQL
 	lost         []span                         // periods of lost writes that the wallet has warned of
-	willRollBack bool                           // writes that its store accepts now will be rolled back
+	willRollBack bool                           // the writes that the vault's store accepts now will be rolled back
 
 	serving    atomic.Pointer[gate]
 	breakpoint atomic.Pointer[breakpoint]

@@ -68,8 +68,8 @@ func expiredCertificate(t *testing.T) fault {
 	authority, err := peer.LoadCertificateAuthority(read("D/ca.pem"), read("D/ca-key.pem"))
 	storagetest.Must(t, err)
 
-	// A node does not load an expired certificate, so keep issuing short-lived certificates until the node has loaded one in
-	// time.
+	// A node does not load an expired certificate. Keep issuing short-lived certificates until the node loads one before it
+	// expires.
 	f.inject = func() {
 		testkit.RetryUntilOK(t, func() error {
 			cert, key, err := authority.IssueCertificate("n1", nil, time.Now(), 3*time.Second)

@@ -61,8 +61,8 @@ func (s *site) expectTrustFileError(trust string) {
 		"vault add notes --class Interest --provider %s --yes --retry 0", s.provider)
 }
 
-// wrongDNSAnswer points the registry's DNS name at a proxy that keeps its connections open although its backend is down. The
-// repair adds a working address to the DNS name, without removing the proxy's address.
+// wrongDNSAnswer points the registry's DNS name at a proxy whose backend is down. The proxy still keeps its client connections
+// open. The repair adds a working address to the DNS name, without removing the proxy's address.
 func wrongDNSAnswer(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()

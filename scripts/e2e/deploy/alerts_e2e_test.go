@@ -21,12 +21,12 @@ func writeYAML(t *testing.T, path string, v object) {
 	check(t, os.WriteFile(path, text, 0o600))
 }
 
-// TestEachAlertFiresOnlyWhenExpected runs the cases of testdata/alerts.yaml through promtool. At the minute given by cases.At, an alert must fire for
-// every input in cases.Fires, and for none in cases.Quiet. Each alert gets its own files, because promtool would otherwise
-// evaluate all rules for every case.
+// TestEachAlertFiresOnlyWhenExpected runs the cases of testdata/alerts.yaml through promtool. At the minute given by cases.At, an
+// alert must fire for every input in cases.Fires, and for none in cases.Quiet. Each alert gets its own files, because promtool
+// would otherwise evaluate all rules for every case.
 func TestEachAlertFiresOnlyWhenExpected(t *testing.T) {
 	needTools(t, "promtool")
-	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // also checks the rule files that it names
+	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // also checks the rule files that prometheus.yaml names
 	dir, all, command := t.TempDir(), readCases(t), []string{"promtool", "test", "rules"}
 	for _, r := range readRules(t) {
 		var tests []object

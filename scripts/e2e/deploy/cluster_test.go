@@ -59,8 +59,8 @@ func TestAlertsFireForNodeWarningAndSplitBrain(t *testing.T) {
 	dcann("cluster renew --dir D n1")
 	p.awaitSeries(t, 0, unexpected)
 
-	// Split the registry: recover n3 as a single-node cluster, drop the other nodes from its configuration, and then restart
-	// those nodes.
+	// Split the registry. Recover n3 as a single-node cluster, and remove n1 and n2 from its configuration. Then restart n1 and
+	// n2.
 	for _, node := range nodes {
 		node.Stop(os.Kill)
 	}

@@ -108,8 +108,8 @@ var (
 )
 
 // fits checks that the servers export every metric, label and label value that expr uses. It also checks the text that displays
-// the expression's result. A label value that appears only after a failure must instead be named in the metric's help text, or in
-// the gate's OpenAPI file (gateAPI).
+// the expression's result. Some label values are exported only after a failure. Such a value must be named in the metric's help
+// text, or in the gate's OpenAPI file (gateAPI).
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
 

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A node backs up to MinIO, a test restore with a second key writes its metrics, and Prometheus reads them from a node exporter.
-// The test is not parallel, because the bucket's credentials are in the environment.
+// A node backs up to MinIO. A test restore, which uses a second key, writes a metrics file. Prometheus reads these metrics from a
+// node exporter. The test is not parallel, because the bucket's credentials are in the environment.
 func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 	testkit.SkipIfShort(t)
 	testkit.ToolPath(t, "prometheus-node-exporter")

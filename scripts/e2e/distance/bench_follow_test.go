@@ -24,8 +24,8 @@ func (b *bench) startFollower(site *distance.Site) *distance.Server {
 	return follower
 }
 
-// followedChanges measures how long a resolver that follows the log keeps serving an outdated cached result after a change is
-// published.
+// followedChanges measures how long a resolver keeps serving an outdated cached result after a change is published. The resolver
+// follows the registry's log.
 func (b *bench) followedChanges() {
 	follower := b.startFollower(b.company)
 	stop := b.country.StartWriteLoad(changeRate)
@@ -152,7 +152,7 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 // only a sample of the customers, because a full round would take it minutes.
 func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
 	// As the last write, change a passport that is not a customer. Once the resolver shows that change, it has read all earlier
-	// ones too.
+	// changes too.
 	last := b.country.NewPeople(1, b.country.Vault)[0]
 	b.Must(following.resolver.CheckPerson(last))
 	for _, p := range changing {

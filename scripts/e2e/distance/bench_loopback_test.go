@@ -30,8 +30,8 @@ func newContender(b *bench) *contender {
 	return &contender{bench: b, ids: b.country.CreatePassports(b.batchSize(), b.batchSize())}
 }
 
-// compareLookups measures lookup costs, alternating between two binaries. Each runs its own idle registry, and a resolver at the
-// node's site.
+// compareLookups measures lookup costs, alternating between two binaries. Each binary runs its own idle registry, and a resolver
+// at the node's site.
 func compareLookups(ourWorld, theirWorld *bench) {
 	ours, theirs := newContender(ourWorld), newContender(theirWorld)
 	for range ours.rounds {

@@ -25,8 +25,8 @@ const (
 	receipt = "one pot of tea"
 )
 
-// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All three must be registered in one country,
-// xa, because a wallet does not follow referrals to countries at private addresses, and every site has such an address.
+// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All three must be registered in the same
+// country, xa. Every site has a private address, and a wallet does not follow a referral to another country at such an address.
 func (r *run) addGateAndConnector() {
 	// Use HTTP/2, as wallets and browsers do. An HTTP/1.1 server closes a connection on which no header arrives in time. A
 	// request may pick such a connection just as it closes, and net/http does not retry a POST or PUT.
@@ -44,7 +44,7 @@ func (r *run) addGateAndConnector() {
 
 	signedIn := false
 	r.addRepeated("the connector signs in and reads", func() error {
-		if signedIn && testing.Short() { // logins are slow: the wallet waits for several checkpoints in each
+		if signedIn && testing.Short() { // logins are slow, because each one makes the wallet wait for several checkpoints
 			return r.readReceipt(customer)
 		}
 

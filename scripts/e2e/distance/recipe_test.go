@@ -133,7 +133,7 @@ func (r *tableRun) lookUpLive() (stop func()) {
 }
 
 // addUnusableRows adds 5,000 rows that never become usable, because their lookups return no change tokens. It waits until the
-// recipe has looked up each row, which exhausts its rate limiter's burst.
+// recipe has looked up each row. These lookups exhaust the burst of the recipe's rate limiter.
 func (r *tableRun) addUnusableRows() {
 	ids := r.Countries[2].CreatePassports(500, 0) // the resolver does not follow this country
 	for i := range 4500 {
@@ -210,8 +210,8 @@ func (r *tableRun) restore(c *Country, backup string) {
 	board.Run("zone publish --dir zone --key online.pem 2.json")
 }
 
-// checkPace checks that the resolver never rate limited the recipe. It also checks the recipe's own lookup count, which catches a
-// missing throttle even on a machine that is too slow to reach the resolver's limit.
+// checkPace checks that the resolver never rate-limited the recipe. It also checks the recipe's own lookup count. The count
+// reveals a missing throttle even on a machine that is too slow to reach the resolver's limit.
 func (r *tableRun) checkPace() {
 	lookups := r.table.Count("lookups")
 	allowed := recipeBurst + int(recipeRate*time.Since(r.began).Seconds())

@@ -34,7 +34,7 @@ type job struct {
 	name      string
 	perSecond int // rate under load; 0 sends the requests one after another
 
-	// next creates the job's next request. It is not called again for a retry.
+	// The "next" function creates the job's next request. A retry reuses the request, and does not call the function again.
 	next func() request
 }
 

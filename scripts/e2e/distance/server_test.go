@@ -42,8 +42,8 @@ func (s *Server) awaitReady() {
 	})
 }
 
-// StartWith restarts a stopped server with an edited command line, and waits until it is ready. The first argument holds the new
-// flags, and the second holds the text that they replace.
+// StartWith restarts a stopped server with an edited command line, and waits until it is ready. The edit substitutes the argument
+// "flags" for the text in the argument "replaced".
 func (s *Server) StartWith(flags, replaced string) {
 	s.Args = strings.Fields(strings.Replace(strings.Join(s.Args, " "), replaced, flags, 1))
 	s.Start()

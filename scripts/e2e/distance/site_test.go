@@ -47,7 +47,7 @@ func (s *Site) host() string { return s.name + ".example" }
 
 func (s *Site) url(port int) string { return fmt.Sprintf("https://%s:%d", s.host(), port) }
 
-// open creates the site's namespace and TUN device. The kernel removes both after s.close, once no process uses them.
+// open creates the site's namespace and TUN device. After Site.close, the kernel removes both as soon as no process uses them.
 func (s *Site) open(config *tls.Config) error {
 	err := onOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {

@@ -36,7 +36,7 @@ func (r *run) coldBatch() {
 func (r *run) addCommand() {
 	r.addForStrangers("dcann resolve", 0, r.commandShows)
 
-	// For the next two jobs, the command must wait for a new checkpoint, and so for the distant witnesses.
+	// In the next two jobs, the command must wait for a new checkpoint, which needs cosignatures from the distant witnesses.
 	c := r.Countries[0]
 	r.addRepeated("dcann resolve of a passport that was just made", func() error {
 		p := c.newPerson(c.Vault, 1)

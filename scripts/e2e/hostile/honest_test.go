@@ -15,8 +15,8 @@ import (
 	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// These intervals set how often the honest client reads from every node, writes to one node (round-robin), and reports its
-// progress.
+// The honest client periodically reads from every node, writes to one node (round-robin), and reports its progress. These are the
+// intervals.
 const (
 	readEvery   = 50 * time.Millisecond
 	writeEvery  = 500 * time.Millisecond
@@ -24,7 +24,7 @@ const (
 )
 
 // honest is a well-behaved client that measures latencies. It starts each call on schedule, without waiting for the previous one.
-// A registry stall therefore affects the latency of every call that was due during it.
+// If the registry stalls, the delay therefore shows in every call that was due during the stall.
 type honest struct {
 	clients []*client.Client // one for each node
 	ids     []registry.ID

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sort is one kind of attack on a node. Its act function performs the attack once, on one connection. Errors are ignored, since
+// sort is one kind of attack on a node. Its "act" function performs the attack once, on one connection. Errors are ignored, since
 // the node may rightly close the connection.
 type sort struct {
 	name string

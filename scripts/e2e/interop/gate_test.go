@@ -85,8 +85,8 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 	key := filepath.Join(dir, "ed.pem")
 	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.DcannBinaryPath(t), node, bank, domain, key, shop, key))
 
-	// The Python libraries come from Debian, so they need Debian's Python interpreter. They verify their grants after oauth.mjs
-	// has retired the key.
+	// The Python libraries come from Debian, so they need Debian's Python interpreter. The Python clients get their grants now,
+	// but verify them only after oauth.mjs has retired the holder's key.
 	python := func(args ...string) string {
 		return strings.TrimSpace(e2e.Run(t, "scripts/interop", nil, "/usr/bin/python3", append([]string{"oauth.py", node, shop}, args...)...))
 	}

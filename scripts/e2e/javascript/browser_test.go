@@ -73,7 +73,7 @@ func browse(t *testing.T, page string) *proc.Process {
 		"--disable-background-networking", "--disable-component-update", "--user-data-dir=" + profile,
 	}
 	if os.Geteuid() == 0 {
-		args = append(args, "--no-sandbox") // Chromium does not start as root with its sandbox
+		args = append(args, "--no-sandbox") // as root, Chromium starts only without its sandbox
 	}
 	return proc.Start(t, e2e.Command("", []string{"HOME=" + profile}, testkit.ToolPath(t, "chromium"), append(args, page)...))
 }

@@ -99,8 +99,8 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateFixtureJSON(t, w, vault, server.URL)))
 }
 
-// gateFixtureJSON creates a holder with a folder at the vault, and a company's grant request, and returns them as JSON for a
-// script. faulty is the URL of a misbehaving server, or "" if the script needs none.
+// gateFixtureJSON creates a holder with a folder at the vault, and a company's grant request. It returns both as JSON for a
+// script. The parameter "faulty" is the URL of a misbehaving server, or "" if the script needs none.
 func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
 	shop := w.Company(nil)
 	alice := w.NewPassport()

@@ -22,7 +22,7 @@ import (
 )
 
 // The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256 pairs of
-// the form SECRET=KEY. With that many, some of the derived numbers begin with a zero byte.
+// the form SECRET=KEY. That is enough pairs for some of the derived numbers to begin with a zero byte.
 func TestBrowserWalletDerivesSameGrantKeyAsGo(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptHolderIsCompatibleWithGoWallet compares the client's recovery sheets, QR codes and derived keys with Go's, and
-// has the client take over a passport that the CLI created.
+// TestJavaScriptHolderIsCompatibleWithGoWallet compares the JavaScript client's recovery sheets, QR codes and derived keys with
+// those of the Go code. The client then takes over a passport that the CLI created.
 func TestJavaScriptHolderIsCompatibleWithGoWallet(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

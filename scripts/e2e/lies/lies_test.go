@@ -32,18 +32,19 @@ func TestDishonestRegistryIsDetectedWithEvidence(t *testing.T) {
 type lie struct {
 	name string
 
-	// tell returns the dishonest view of the registry. If the lie builds on an honest history, the function first publishes that
-	// history with stage.honest.
+	// The "tell" function returns the dishonest view of the registry. If the lie builds on an honest history, the function first
+	// publishes that history with stage.honest.
 	tell func(s *stage, r *rogue.Registry) rogue.Snapshot
 
-	// secret means that the lie is shown only to the newcomer, whose trust file then requires no cosignature.
+	// If "secret" is true, the lie is shown only to the newcomer. The newcomer's trust file then requires no cosignature.
 	secret bool
 
-	// refuses maps each party that must reject the lie to a substring of its error. All other parties must accept.
+	// The "refuses" field maps each party that must reject the lie to a substring of that party's error. All other parties must
+	// accept.
 	refuses map[party]string
 
-	// The proves field lists the parties that must save evidence. The proved field is a substring of what "dcann evidence" must
-	// print for the first party's evidence.
+	// The "proves" field lists the parties that must save evidence. The "proved" field is a substring of what "dcann evidence"
+	// must print for the first party's evidence.
 	proves []party
 	proved string
 }

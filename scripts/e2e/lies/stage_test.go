@@ -67,7 +67,7 @@ func (s *stage) play(l lie, r *rogue.Registry) {
 	v := l.tell(s, r)
 	parties := []party{witness, auditor, company, newcomer}
 	if l.secret {
-		s.auditor.Kill() // otherwise it would fetch the fork from the same address
+		s.auditor.Kill() // a running auditor would fetch the fork from the same address
 		s.requireQuorum(newcomer, "none")
 		parties = []party{newcomer}
 	}
@@ -115,8 +115,8 @@ func (s *stage) present(v *rogue.Snapshot, p party, passport registry.ID) error 
 	return err
 }
 
-// prove checks that party p saved evidence if and only if the test case l expects it, and has the third party verify the
-// evidence.
+// prove checks that the party has saved evidence if and only if the test case expects evidence. The third party then verifies
+// that evidence.
 func (s *stage) prove(l lie, p party) {
 	dir := s.Path(string(p))
 	files := slices.Concat(rogue.Must(filepath.Glob(dir+"/*/*.evidence")),

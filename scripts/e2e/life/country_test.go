@@ -96,8 +96,8 @@ func (c *country) makeFleet() {
 			"--set", "election-timeout=" + (10 * roundTrip).String(),
 			"--set", "scrub-every=" + c.scrubEvery.String(),
 		},
-		// An older release ignores the variables of settings that it does not know. The Raft log has its default size limit,
-		// which is large enough that only an erasure scrub truncates it.
+		// Use environment variables, because an older release ignores those that it does not know. The Raft log gets its default
+		// size limit, which is so large that only an erasure scrub truncates the log.
 		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
 	})
 	c.site.Accreditation = filepath.Join(c.ClusterDir(), "accreditation.pem")

@@ -104,7 +104,7 @@ func (a *archive) saveLastChanges() stateVersion {
 	return stateVersion{report.Index, report.Nodes[0].Hash}
 }
 
-// restore restores the production timeline on one voter, and checks that it reaches the expected state.
+// restore restores the production timeline on one voter, and checks that the voter reaches the expected state.
 func (a *archive) restore(n *fleet.Node, want stateVersion, args ...string) {
 	cmd := a.restoreCommand(n)
 	cmd.Args = append(cmd.Args, "--timeline", a.timeline, "-o", "json")

@@ -125,8 +125,8 @@ func applyDueErasures(c *country) error {
 	return nil
 }
 
-// checkFiles fails the run if a node's files contain an erased secret. It returns an error if they lack a secret that was not
-// erased.
+// checkFiles fails the run if a node's files contain an erased secret. If the files lack a secret that was not erased, checkFiles
+// only returns an error.
 func checkFiles(c *country, files *scanner, n *fleet.Node) error {
 	found, err := files.scan(n.DataDir())
 	if err != nil {

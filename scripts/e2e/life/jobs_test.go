@@ -76,8 +76,8 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 		return err
 	}
 
-	// A node that is down for a whole erasure scrub interval may need a snapshot. The leader needs a third of the interval to
-	// reconnect, so allow a snapshot if the node was down for more than two thirds.
+	// A node that is out of contact for a whole erasure scrub interval may need a snapshot. After the restart, the leader needs a
+	// third of the interval to reconnect. Allow a snapshot if the node was down for more than the other two thirds.
 	if away := time.Since(began); away > o.scrubEvery*2/3 {
 		o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
 		o.allowCopies(n, copies+1)

@@ -28,7 +28,7 @@ func (o *operator) joinSlowly() error {
 	began := time.Now()
 	replica := o.Replica()
 	joined := make(chan error, 1)
-	go func() { joined <- o.join(replica) }() // join blocks until the snapshot has arrived
+	go func() { joined <- o.join(replica) }() // o.join blocks until the snapshot has arrived
 	defer o.sender.Store(nil)
 	if err := o.disturbCopy(); err != nil {
 		return err

@@ -45,8 +45,9 @@ var (
 	}
 )
 
-// TestNoWriteIsLostDuringRegistryMaintenance checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time,
-// whatever the operator does meanwhile. With -short, it skips the loss of all disks and the restore.
+// TestNoWriteIsLostDuringRegistryMaintenance checks three things while the operator runs the routine jobs: no acknowledged write
+// is lost, proofs stay fresh, and erased data leaves the disks in time. With -short, it skips the loss of all disks and the
+// restore.
 func TestNoWriteIsLostDuringRegistryMaintenance(t *testing.T) {
 	testkit.FailUnlessRoot(t)
 	if testing.Short() {

@@ -141,7 +141,7 @@ func (a *archive) startTestRestore() *testRestore {
 	return d
 }
 
-// backUp stores a backup of the test restore's node, and a change file with a passport that production lacks.
+// backUp stores a backup of the practice node. It also stores a change file, which contains a passport that production lacks.
 func (d *testRestore) backUp() {
 	d.must(d.await(func() error { // the node may still be starting
 		_, err := proc.ExecOutput(d.ctx, d.site.Command("backup --keep 1 --config "+testRestoreConfig))

@@ -48,8 +48,8 @@ func (o *operator) work() {
 	backups := []job{{"back up", o.backUp}, {"back up over a slow line", o.backUpSlowly}}
 	renew := job{"renew the certificates", o.renewCertificates}
 
-	// A cluster check needs all members, and restarting the leader or the replica would abort the snapshot transfer. So those
-	// jobs wait until the replica has joined.
+	// Some jobs must wait until the replica has joined. A cluster check needs all members, and a restart of the leader or the
+	// replica would abort the snapshot transfer.
 	var lanes sync.WaitGroup
 	lanes.Go(func() { o.check(o.joinSlowly()) })
 	lanes.Go(func() { o.lane(o.joined.Load, restartFollower) })

@@ -66,7 +66,7 @@ func (p *people) arrive(ctx context.Context) {
 		running.Go(func() {
 			err := holder.signUp()
 			if err == nil {
-				timeutil.Sleep(ctx, delay) // so that some records reach SSTables, while others are only in the Raft log
+				timeutil.Sleep(ctx, delay) // lets some records reach SSTables, while others are only in the Raft log
 				err = stories[story](holder)
 			}
 			p.finish(holder, story, err)

@@ -27,7 +27,7 @@ import (
 // secret is a holder's key or strand path, which the test searches for on disk.
 type secret struct {
 	what   string
-	erased time.Time // zero if the registry must keep it
+	erased time.Time // zero if the registry must keep the secret
 }
 
 // pattern is a fixed-length fragment of a secret in one encoding.
@@ -72,7 +72,7 @@ func (s *secrets) add(found secret, value []byte) {
 // scanner searches files for the secrets that were known when it was made.
 type scanner struct {
 	patterns map[pattern]secret
-	filter   [1 << filterBits]bool // a prefilter that avoids the map lookup at most offsets
+	filter   [1 << filterBits]bool // a prefilter, so that most offsets need no map lookup
 }
 
 const filterBits = 20

@@ -20,7 +20,8 @@ var (
 	nodeSettings  = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 )
 
-// editNodes replaces each YAML block of the page (see nodeSettings) with commands that append it to every node's config file.
+// editNodes is the replacement for each YAML block of the page (see nodeSettings). Its commands append the block to every node's
+// config file.
 const editNodes = "```sh\n" + `for n in n1 n2 n3; do
 sed -i /^backup-dir:/d $$n/etc/dcann/node.yaml
 cat >> $$n/etc/dcann/node.yaml <<END
@@ -88,8 +89,8 @@ func blockOf(t *testing.T, block *regexp.Regexp, page string) string {
 	return found[1]
 }
 
-// startS3 starts MinIO, and writes backup-credentials for a user who has the access policy shown on the page. The "aws" command
-// then acts as the administrator, and "aws-as-node" as that user.
+// startS3 starts MinIO, and writes the file "backup-credentials". Those credentials have the access policy that the page shows.
+// The "aws" command then acts as the administrator, and "aws-as-node" uses the backup credentials.
 func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	t.Helper()
 	endpoint = storagetest.StartMinIO(t)

@@ -41,10 +41,10 @@ var (
 	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
 )
 
-// TestPages runs the shell blocks of each page of the manual, like a reader who copies them into a terminal: in order, in one
-// shell, from the top of the repository, with the real binary. Only the addresses differ, so that the test does not reach a
-// registry that is already running on this machine. Each block must print the lines of the sample output below it, in the same
-// order. README.md in this directory says how to write a page.
+// TestPages runs the shell blocks of each page of the manual, like a reader who copies them into a terminal. The blocks run in
+// order, in one shell, from the top of the repository, with the real binary. Only the addresses are changed, so that the test
+// does not reach a registry that is already running on this machine. Each block must print the lines of the sample output below
+// it, in the same order. README.md in this directory says how to write a page.
 func TestPages(t *testing.T) { typePages(t, bash) }
 
 // TestGuidesWorkInZsh repeats TestPages in zsh, the default shell of macOS.
@@ -224,7 +224,7 @@ func withFreeAddresses(t *testing.T, commands string) string {
 	free := map[string]string{}
 	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
 		host, port, _ := strings.Cut(address, ":")
-		named := strings.Contains(commands, "localhost:"+port) // localhost must stay, so only the port can change
+		named := strings.Contains(commands, "localhost:"+port) // the host name "localhost" must stay, so only the port can change
 		if free[port] == "" && named {
 			free[port] = testkit.FreeAddressOn(t, "127.0.0.1")
 		} else if free[port] == "" {
@@ -255,9 +255,9 @@ func masked(text string) string {
 	return text
 }
 
-// checkSample checks that a block's output contains the lines of sample in order. Other lines may come between them. A node's log
-// lines may appear after the block has ended, so checkSample looks for them in "printed", the whole page's output. In a sample, …
-// matches any text.
+// checkSample checks that a block's output contains the sample's lines in order. Other lines may come between them. A node's log
+// lines may appear after the block has ended, so checkSample looks for log lines in the whole page's output ("printed"). In a
+// sample, "…" matches any text.
 func checkSample(t *testing.T, sample, output, printed string) {
 	t.Helper()
 	rest := masked(output)

@@ -48,8 +48,8 @@ func withFixture(t *testing.T, name, text string) string {
 	return productionPath.ReplaceAllString(text, testkit.SocketDir(t)+"/$1")
 }
 
-// withExtraCommands inserts commands that a page describes but does not show. They come from testdata/extra/NAME.md, whose first
-// line is the heading to insert them before.
+// withExtraCommands inserts commands that a page describes but does not show. The commands come from testdata/extra/NAME.md. The
+// first line of that file is a heading of the page, and the commands go before that heading.
 func withExtraCommands(t *testing.T, name, text string) string {
 	t.Helper()
 	file := fixtures + "extra/" + name + ".md"

@@ -95,7 +95,8 @@ func TestNodeServesRequestsDespiteLowMemory(t *testing.T) {
 	}
 }
 
-// The cgroup allows enough memory (1 GiB), so a warning of too little memory proves that the node obeys GOMEMLIMIT instead.
+// The cgroup allows 1 GiB, which is enough memory, but GOMEMLIMIT allows only 100 MiB. If the node warns of too little memory, it
+// has therefore taken its limit from GOMEMLIMIT.
 func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
 	node := serve(newSite(t).WithEnv("GOMEMLIMIT=100MiB"), 1<<30, "")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
@@ -108,8 +109,8 @@ func TestNodeWarnsIfGOMEMLIMITExceedsCgroupLimit(t *testing.T) {
 	}
 }
 
-// Like a node, a resolver derives the Go runtime's memory limit from its cgroup. It uses 416 of the 512 MiB, and leaves the rest
-// in reserve.
+// Like a node, a resolver derives the Go runtime's memory limit from its cgroup. With 512 MiB, the limit is 416 MiB, and the rest
+// is a reserve.
 func TestResolverReadsCgroupLimit(t *testing.T) {
 	s := newSite(t)
 	node := serve(s, 1<<30, "")

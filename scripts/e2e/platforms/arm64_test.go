@@ -51,8 +51,8 @@ func TestArm64NodeInteroperatesWithAmd64Nodes(t *testing.T) {
 	amd.expect(0, "--registry $n2 --wallet later --trust D/trust.txt resolve $alice", "proved")
 }
 
-// TestSignatureResultsAreUnchangedOnArm64 runs the signature test vectors of node/state under qemu, because each architecture has its own
-// elliptic curve code.
+// TestSignatureResultsAreUnchangedOnArm64 runs the signature test vectors of node/state under qemu, because each architecture has
+// its own elliptic curve code.
 func TestSignatureResultsAreUnchangedOnArm64(t *testing.T) {
 	tests := filepath.Join(t.TempDir(), "state.test")
 	proc.Output(t, e2e.Command("", []string{"GOARCH=arm64", "CGO_ENABLED=0"}, "go", "test", "-c", "-o", tests, "./node/state"))

@@ -113,7 +113,8 @@ func copyWallet(term *terminal) {
 	term.expect(0, "--wallet third vault get purchases/scans/march.pdf", "March")
 }
 
-// resolveListsAtOnce runs several resolve commands on one cache, so that some read its files while others replace them.
+// resolveListsAtOnce runs several "dcann resolve" commands that share one cache. Some commands then read the cache's files while
+// other commands replace those files.
 func resolveListsAtOnce(term *terminal, ids []string) {
 	for round := range 4 {
 		running := map[string]*proc.Process{}

@@ -25,8 +25,8 @@ type loadReport struct {
 	Errors                   map[string]int
 }
 
-// TestLoadGeneratorWorksWithRealNode runs the benchmarks' load generator against a real node, and compares the responses of the baseline server
-// with the node's. It does not measure speed.
+// TestLoadGeneratorWorksWithRealNode runs the benchmarks' load generator against a real node. It also checks that the baseline
+// server sends the same responses as the node. It does not measure speed.
 func TestLoadGeneratorWorksWithRealNode(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

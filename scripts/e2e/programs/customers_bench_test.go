@@ -152,7 +152,8 @@ func (c *crowd) cancelInvitations(ctx context.Context, _ time.Duration) error {
 	return nil
 }
 
-// scheduleScan queues the vault scan that adding a scope would trigger, without the connector's usual delay of several minutes.
+// scheduleScan queues a vault scan, as the connector does after a scope is added. It skips the connector's usual delay of several
+// minutes.
 func (c *crowd) scheduleScan() {
 	c.restartWithJobs(func(due time.Time) []customers.Job {
 		return []customers.Job{{Kind: customers.CheckVault, Lane: "scan:" + string(c.provider), Provider: c.provider, Due: due}}

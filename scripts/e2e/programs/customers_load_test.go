@@ -14,8 +14,8 @@ import (
 
 // This file generates the load for BenchmarkCustomers.
 
-// Request rates, per second. Each revocation also signs in at the gate. Counting those sign-ins, the gate receives 50 writes per
-// second.
+// These are the request rates, per second. For each revocation, the holder also signs in at the gate. Including those sign-ins,
+// the gate receives 50 writes per second.
 const (
 	readRate            = 50
 	gateSignInRate      = 40

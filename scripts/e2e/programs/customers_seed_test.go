@@ -27,15 +27,14 @@ import (
 )
 
 // This file fills the stores of BenchmarkCustomers with clones of one real customer's rows. Each clone has its own passport, path
-// and grant, but does not exist in the registry. The clones' keys sort last, so a scan of the store reaches the real customers
-// first.
+// and grant, but does not exist in the registry. The clones' keys sort last, so a scan reaches the real customers first.
 
 type row struct {
 	key   string
 	value []byte
 }
 
-// seed adds n customers to both stores, and n invitations to the gate's.
+// seed adds n customers to both stores, and n invitations to the gate's store.
 func (c *crowd) seed(n int) {
 	c.Run("gate invite --config gate.yaml --label Customer")
 	c.connector.process.Shutdown()
@@ -67,7 +66,8 @@ type template struct {
 	grant, path, invitation string
 }
 
-// names returns the template's identifiers. namesOf returns a clone's identifiers, each as long as the one that it replaces.
+// The method "names" returns the template's identifiers, and namesOf returns those of a clone. Each identifier of a clone is as
+// long as the one that it replaces.
 func (t template) names() []string {
 	subject := wire.Subject(t.passport.Subject()).String()
 	return []string{string(t.passport), subject, t.grant, t.path, t.invitation}

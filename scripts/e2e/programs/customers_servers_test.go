@@ -199,7 +199,7 @@ func (s *server) storeSize() (size int64) {
 }
 
 // otherFiles counts the files in the data directory, and returns their disk usage. It excludes the store and the customers' own
-// files. It also excludes directories, because more customers do not need more of them.
+// files. It also excludes directories, because their number does not grow with the number of customers.
 func (s *server) otherFiles() (files int, size int64) {
 	data := filepath.Join(s.Dir, s.data)
 	s.Must(filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {

@@ -75,7 +75,8 @@ func testCausesOfCluster(t *testing.T) {
 	urls := s.InitCluster("xa", 3)
 	s.node = urls[0]
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		// With this election timeout, the leader keeps leading long enough to propose a write after its followers freeze.
+		// This election timeout is long enough for the leader to propose a write after its followers freeze, before it steps
+		// down.
 		s.StartServer(node, "serve --config %s/node.yaml --min-free 32MiB --election-timeout 2500ms", node)
 	}
 

@@ -36,7 +36,8 @@ type jobs struct {
 }
 
 // This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
-// grants. This shows that the job deletes a row because of the grant feed or a reset, and not by checking every grant.
+// grants. That restriction shows that the job does not check every grant. It must learn which rows to delete from the grant feed
+// or from a reset.
 func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -96,7 +97,7 @@ func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	j.run("the next run retries", "", "eve")
 
 	// The restore loses a receipt that the jobs have read. The revocation journal brings back Fay's revocation. It cannot bring
-	// back Joe's grant or Kim's renewed grant, because it has only their IDs.
+	// back Joe's grant or Kim's renewed grant, because the journal holds only the IDs of grants.
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	j.add("joe", own)
 	j.run("a grant after the backup", "joe", "")
@@ -159,7 +160,7 @@ func (j jobs) run(step, resumed, deleted string) {
 	j.runAndExit(0, step, resumed, deleted)
 }
 
-// runAndExit is like run, but the jobs must exit with the given code.
+// runAndExit is like jobs.run, but the jobs must exit with the given code.
 func (j jobs) runAndExit(code int, step, resumed, deleted string) {
 	j.t.Helper()
 	for name := range strings.FieldsSeq(deleted) {

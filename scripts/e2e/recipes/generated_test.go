@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestClientsGeneratedFromOpenAPIWork makes clients from the three OpenAPI files that the demo serves, with the generators'
-// default settings. A program in testdata/clients then registers a provider, resolves it, and reads a file at the gate and at the
-// connector.
+// TestClientsGeneratedFromOpenAPIWork generates clients from the three OpenAPI files that the demo serves, with the generators'
+// default settings. A program in testdata/clients then registers a provider and resolves that provider. It also reads a file at
+// the gate and at the connector.
 func TestClientsGeneratedFromOpenAPIWork(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -40,8 +40,8 @@ type recipe struct {
 	command []string
 }
 
-// expectOutput checks that the recipe accepts a grant (the "text" argument) from the given passport, and prints the expected
-// output. The name labels a failure.
+// expectOutput passes a grant's text and the expected passport to the recipe. The recipe must accept the grant, and print the
+// wanted output. The name appears in the failure message.
 func (r recipe) expectOutput(t *testing.T, name, text, passport, want string) {
 	t.Helper()
 	got := proc.Run(t, r.cmd(text, passport))
@@ -109,7 +109,7 @@ func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 	key, err := wallet.ReadKey(filepath.Join(h.wallet, "keys", "grant.pem"))
 	check(t, err)
 
-	// dated signs the grant again with new times. iat and exp are seconds from now.
+	// The helper "dated" signs the grant again with new times. iat and exp are seconds from now.
 	dated := func(iat, exp int64) string {
 		content := first.Content
 		content.Iat = time.Now().Unix() + iat

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// TestOldRecipesWorkWithCurrentServers runs the previous release's docs/recipes, unchanged, against the current servers. A
-// company that copied the recipes may upgrade our libraries before or after its servers, so the recipes run with both the
-// previous and the current libraries.
+// TestOldRecipesWorkWithCurrentServers runs the previous release's docs/recipes, unchanged, against the current servers. The
+// recipes run with both the previous and the current libraries. A company that has copied the recipes may upgrade the libraries
+// either before or after the servers.
 func TestOldRecipesWorkWithCurrentServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

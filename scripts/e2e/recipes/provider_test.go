@@ -20,8 +20,8 @@ import (
 )
 
 // TestProviderRecipesWorkWithStockJWTLibraries runs the workflow of docs/reference/provider-api.md five times in each language,
-// with 21 signatures each time. About half of these 105 ECDSA signatures are high-S. The registry must convert those to low-S
-// before storing them, or the proofs that contain them will not verify.
+// with 21 signatures each time. About half of these 105 ECDSA signatures are high-S. The registry must convert each high-S
+// signature to low-S before storing it. A proof that contains a high-S signature does not verify.
 func TestProviderRecipesWorkWithStockJWTLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -71,7 +71,7 @@ func TestAPIReferenceExampleRegistersProvider(t *testing.T) {
 }
 
 // registerWithOtherInput registers a provider with less common input: a list of nodes and a vault on localhost. It also checks
-// that an Ed25519 key, dcann's default, is rejected with a clear error.
+// that the recipe rejects an Ed25519 key with a clear error. Ed25519 is the dcann command's default key type.
 func (s *fixture) registerWithOtherInput(t *testing.T) {
 	shown := s.shell(t, `nodes="$DCANN_REGISTRY/, $DCANN_REGISTRY"
 		dcann org show "$(DCANN_REGISTRY=$nodes $program register rotation.pem http://localhost:7430/ sign-1.pub)"`)

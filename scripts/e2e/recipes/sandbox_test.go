@@ -20,7 +20,7 @@ func TestKilledDemoLeavesNoUsableEnvFile(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")
 	env := filepath.Join(data, "env")
-	copied := filepath.Join(t.TempDir(), "env") // simulates other platforms, where env is a plain file
+	copied := filepath.Join(t.TempDir(), "env") // the copy simulates other platforms, where the file "env" is a plain file
 
 	for range 2 {
 		demo := proc.Start(t, exec.Command(proc.DcannBinaryPath(t), "demo", "--no-story", "--data", data, "--http", "127.0.0.1:0"))

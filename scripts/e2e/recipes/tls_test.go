@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// testLibraryTLS puts a TLS proxy in front of the resolver, because the demo does not use TLS. This covers gates too, because a
-// library connects to both with the same code.
+// testLibraryTLS puts a TLS proxy in front of the resolver, because the demo does not use TLS. The test also covers TLS to gates,
+// since a library uses the same code for gates and resolvers.
 func (s *fixture) testLibraryTLS(t *testing.T) {
 	resolver, err := url.Parse(s.variables["RESOLVER"])
 	check(t, err)

@@ -167,8 +167,8 @@ func (s *site) awaitMember() {
 	})
 }
 
-// A coalition publishes one table of its members' answers in each period. After the upgrade it serves the same table,
-// refuses a second one, and still counts an answer that was not published yet.
+// In each period, a coalition publishes one table of its members' answers. After the upgrade, the coalition must serve the same
+// table, and refuse to publish a second table. It must also still count an answer that was not published yet.
 func TestUpgradePreservesCoalitionState(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
@@ -190,8 +190,8 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 		s.Must(os.CopyFS(s.Path(copyTo), os.DirFS(s.Path("club"))))
 	}
 
-	// Make the old release write three data directories: one from before the table is published, one from after, and one with
-	// only the marker file.
+	// Make the old release write three data directories. The first is from before the table is published, and the second is from
+	// after. The third contains only the marker file "published".
 	serve("club")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()

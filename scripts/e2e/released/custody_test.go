@@ -89,7 +89,7 @@ func TestUpgradedGateReplaysOldRevocationJournal(t *testing.T) {
 	s.Program = s.current
 	s.StartServer("gate", "%s", g.Line)
 	s.AwaitResponseContaining(g.Readyz, "")
-	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // checked before the wallet can resend the revocation
+	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // check this before the wallet can resend the revocation
 	s.ExpectOutput("the file a%20b", "vault get %s", "purchases/a%20b")
 	s.ExpectFailure("damaged: ", "vault get purchases/damaged")
 	if listed := s.Run("vault ls purchases"); strings.Contains(listed, "late") {

@@ -81,8 +81,8 @@ func (s *site) putBack() {
 	s.Must(os.Rename(s.Path("copy"), s.Path("gate")))
 }
 
-// An older gate keeps its revocation journal inside its data directory. After the upgrade step moves the journal out, a
-// revocation survives restoring an earlier copy of that directory.
+// An older gate keeps its revocation journal inside its data directory. The upgrade step moves the journal out of that directory.
+// A revocation then survives even if the directory is replaced with an earlier copy.
 func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
@@ -134,8 +134,8 @@ func TestDowngradedGateReplaysErasure(t *testing.T) {
 	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
 }
 
-// awaitRevoked waits until the gate rejects the shop's first.grant as revoked. It avoids the wallet, which would resend a lost
-// revocation.
+// awaitRevoked waits until the gate rejects the shop's first.grant as revoked. It does not use the wallet, because the wallet
+// would resend a lost revocation.
 func (s *site) awaitRevoked() {
 	s.T.Helper()
 	s.RetryUntilOK(func() error {

@@ -263,8 +263,8 @@ func TestClusterStatusCommandWorksAcrossReleases(t *testing.T) {
 	}
 }
 
-// Installing a package restarts nothing, so the current commands must work with the previous release's servers, and must also
-// display those servers' errors.
+// Installing a package restarts no server. The current commands must therefore work with the previous release's servers, and must
+// also display those servers' errors.
 func TestCurrentCommandsWorkWithOldServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

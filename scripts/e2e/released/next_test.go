@@ -105,12 +105,12 @@ func (s *site) submit(url string, op []byte) error {
 	return err
 }
 
-// In a registry that runs two releases, an old node exits when it reaches a committed operation that it cannot parse. If it
-// treated the operation as rejected while the other nodes applied it, their states would diverge silently.
+// In a registry that runs two releases, an old node exits when it reaches a committed operation that it cannot parse. The old
+// node must not treat the operation as rejected. The other nodes apply the operation, so the states would diverge silently.
 func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	next := nextRelease(t) // slow, so build it before any node starts
+	next := nextRelease(t) // the build is slow, so do it before any node starts
 	s := newSite(t)
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {

@@ -52,8 +52,8 @@ func (s *site) openConnector() {
 	}
 }
 
-// expectLoginRequirements checks that the stored application can start a login with the parameters that its settings require
-// (PKCE or a nonce), and is rejected without them.
+// expectLoginRequirements checks the parameters that the stored application's settings require for a login (PKCE or a nonce). A
+// login must start with those parameters, and must be rejected without them.
 func (s *site) expectLoginRequirements() {
 	s.T.Helper()
 	authorize := "http://" + sitetest.ReplaceIPWithLocalhost(s.text("connector address")) + "/authorize?" + url.Values{

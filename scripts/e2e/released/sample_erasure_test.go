@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// If an old release has erased data but not yet scrubbed it from its files, the current release must scrub it after the upgrade.
-// The last release with the hourly erasure scrub is a74ec59.
+// An old release may have erased data without yet scrubbing it from the files. The current release must scrub such data after the
+// upgrade. The last release with the hourly erasure scrub is a74ec59.
 func TestStoredSampleIsScrubbedAfterUpgrade(t *testing.T) {
 	releases := append(since("e5887fb"), released.All()[releaseIndex("a74ec59")])
 	sample(t, "erasure", releases, storeErasure, openErasure)
@@ -66,7 +66,7 @@ func (s *site) filesWith(dir, text string) (found []string) {
 			return err
 		}
 		content, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) { // the node has just removed it
+		if errors.Is(err, fs.ErrNotExist) { // the node has just removed the file
 			return nil
 		}
 

@@ -35,8 +35,8 @@ func storeZone(s *site) {
 	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
 }
 
-// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down, so the log sizes
-// that they report must come from the old release's files.
+// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down. The log sizes that
+// they report can therefore come only from the old release's files.
 func openZone(s *site) {
 	for _, c := range []string{"xa", "xb"} {
 		s.WriteFile(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s",

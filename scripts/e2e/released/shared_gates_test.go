@@ -20,8 +20,8 @@ import (
 func (s *site) shopToken() string { return s.Run("token --key shop-sign.pem second.grant") }
 
 // checkToken sends a token to a gate, and returns an error unless the response has the given status. The gate is identified by
-// its /readyz URL. The request is for a file outside the grant, so the status is 403 if the gate has the token's secret, and 401
-// otherwise.
+// its /readyz URL. The request is for a file outside the grant. A gate that has the token's secret responds with 403, and any
+// other gate with 401.
 func (s *site) checkToken(readyz, token string, status int) error {
 	r, err := http.NewRequestWithContext(s.T.Context(), http.MethodGet, strings.Replace(readyz, "dcann/readyz", "s/other/file", 1), nil)
 	s.Must(err)

@@ -18,8 +18,8 @@ import (
 )
 
 // The previous release's resolver, witnesses and auditor must accept what the current nodes store, including writes that the
-// nodes normalise. The resolver responds only if the auditor has cosigned the checkpoint, so its responses show that the auditor
-// agrees.
+// nodes normalise. The resolver responds only if the auditor has cosigned the checkpoint. Each response from the resolver
+// therefore also shows that the auditor has accepted the log.
 func TestOldVerifiersAcceptUpgradedRegistry(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

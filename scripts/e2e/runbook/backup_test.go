@@ -76,8 +76,8 @@ func (d *workspace) backUpChanges(node string) {
 	d.mustRun(dcannOn(node, "backup --changes"))
 }
 
-// procedureBucket simulates the loss of two voters' disks. The third voter was already down, so the bucket has newer writes than
-// that voter, and the registry must be restored from the bucket.
+// procedureBucket simulates the loss of two voters' disks. The third voter was already down, so it lacks the newest writes. The
+// bucket has those writes, and the registry must therefore be restored from the bucket.
 func procedureBucket(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()

@@ -13,7 +13,7 @@ import (
 )
 
 // connectWithStolenKey copies the key of the node "from", and uses it to connect to the node "to". The returned function reports
-// whether the second node still responds.
+// whether the node "to" still responds.
 func (d *workspace) connectWithStolenKey(from, to string) (answers func() bool) {
 	d.t.Helper()
 	stolenDir := filepath.Join(d.dir, "loot")

@@ -13,8 +13,9 @@ import (
 )
 
 // procedureClock follows the runbook's sections on wrong clocks. All nodes' clocks jump 9 minutes ahead, as with a bad time
-// server. The operator confirms one clock by mistake, with "dcann cluster confirm-clock", and later restores to a point before
-// the jump. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's operations are accepted throughout.
+// server. By mistake, the operator confirms one clock with "dcann cluster confirm-clock". The operator later restores the
+// registry to a point before the jump. The wallet's operations are accepted throughout, because a wallet's clock may differ from
+// the registry's by 10 minutes.
 func procedureClock(t *testing.T) {
 	d := newWorkspace(t, "chaos")
 	file := filepath.Join(d.dir, "clock")

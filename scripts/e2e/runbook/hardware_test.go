@@ -165,7 +165,7 @@ func (h *hardwareSite) startAgent() {
 }
 
 // moveCheckpointKey bootstraps a registry with its checkpoint key in a file, and follows the runbook to switch to a key in the
-// HSM. It writes the trust file next.txt, which lists only HSM keys: the log's and the witness's.
+// HSM. It writes the trust file next.txt, which lists only the HSM keys of the log and of the witness.
 func (h *hardwareSite) moveCheckpointKey() {
 	h.boot(voters...)
 	h.section("Founding a registry").with("--country xa", "--country xa --accreditation operator.pem").withSetting("shutdown-delay=0s").all()

@@ -68,8 +68,8 @@ func TestLookupsSucceedWhileProviderIdentityIsChanged(t *testing.T) {
 	s.AwaitResponseContaining(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", `"status":"revoked"`)
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 
-	// Every approval was made after the only full backup, so they are all in the change files. A restore checks the state's hash
-	// after each of those files.
+	// Every approval was made after the only full backup, so all approvals are in the change files. A restore checks the state's
+	// hash after each change file.
 	changes := s.Run(backup + " --changes")
 	if files, _ := filepath.Glob(s.Path("backups/*.backup")); len(files) != 1 {
 		t.Fatalf("the full backups are %v, beside %s: expected one", files, changes)
@@ -195,8 +195,8 @@ func (s identityScene) submitBeside(name, other string) {
 	}
 }
 
-// awaitResolver waits until the resolver's copy of the provider's record contains the given text. It then waits for one more
-// success in each of w's loops.
+// awaitResolver waits until the resolver's copy of the provider's record contains the given text. It then waits until each loop
+// of the lookupWatch has succeeded once more.
 func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	s.T.Helper()
 	s.AwaitResponseContaining(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)

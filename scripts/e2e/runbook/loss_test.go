@@ -33,7 +33,7 @@ func (d *workspace) transfer(line, to string) {
 }
 
 // statusWithLeader repeats the given status command until the cluster has a leader, and returns the output. It strips the
-// warnings, whose words could be mistaken for node roles.
+// warnings from the output, because words in a warning could be mistaken for node roles.
 func (d *workspace) statusWithLeader(line string) (out string) {
 	d.t.Helper()
 	d.await("a status with a leader", func() bool {
@@ -143,8 +143,8 @@ func procedureDeadDisk(t *testing.T) {
 	d.expectRecords(w.end(), "n2", "n3")
 }
 
-// The node that bootstrapped the registry on its own loses its disk while the other nodes are down. The node must wait to rejoin:
-// if it bootstrapped again, there would be two registries.
+// A single node has bootstrapped the registry. That node loses its disk while the other nodes are down. It must wait to rejoin
+// them: if it bootstrapped again, there would be two registries.
 func TestWipedFirstNodeDoesNotBootstrapAgain(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -216,7 +216,8 @@ func procedureRemoveNode(t *testing.T) {
 	d.awaitHealthy("n1", 3)
 	d.expectRecords(w.end(), "n1", "n2", "n3")
 
-	// A removed follower usually does not receive the entry that removes it, so it keeps starting elections until it is stopped.
+	// A removed follower usually does not receive the Raft entry for its own removal. The follower then keeps starting elections
+	// until it is stopped.
 	d.makeLeader("n1")
 	expectNoWarning = d.watchWarnings()
 	before := len(d.log("n3"))

@@ -47,7 +47,7 @@ func (d *workspace) createNetwork() {
 	}
 	d.must(os.WriteFile(filepath.Join(d.dir, "hosts"), []byte(hosts.String()), 0o644))
 
-	// Give the bridge a fixed MAC address. Otherwise it may adopt the address of each new port.
+	// Give the bridge a fixed MAC address. Without one, the bridge may adopt the address of each new port.
 	d.mustRun(fmt.Sprintf(`ip link add br%[1]d address 02:00:00:00:00:%02[1]x up type bridge
 		ip address add %[2]s/16 dev br%[1]d`, d.subnet, d.ip("laptop")))
 	d.issueWebCertificate()

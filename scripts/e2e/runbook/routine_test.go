@@ -183,7 +183,7 @@ func procedureRollingRestart(t *testing.T) {
 		if r.Code == 0 || d.servers["n1"].process() != before {
 			t.Fatalf("n1 was restarted while n3 was down:\n%s", r.Stdout)
 		}
-		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, it refuses for a different reason
+		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, the command refuses for another reason
 	})
 	d.start("n3")
 	d.awaitHealthy("n1", 3)
@@ -276,8 +276,8 @@ func (d *workspace) leaveFirstAddress(name string) {
 	d.mustRun(on(name, "sed -i /^node-listen/s/:7500/"+d.secondIP(name)+":7500/ /etc/dcann/node.yaml"))
 }
 
-// procedureVoterList changes the addresses of all voters at once. They reconnect only after their config files list the new
-// addresses, as the error message advises.
+// procedureVoterList changes the addresses of all voters at once. The voters reconnect only after their config files list the new
+// addresses. The nodes' error message advises that change.
 func procedureVoterList(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter(voters...).end()

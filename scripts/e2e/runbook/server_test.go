@@ -149,7 +149,8 @@ func (s *server) control(ctx context.Context, verb string, block bool) error {
 	return fmt.Errorf("the test cannot %s a node", verb)
 }
 
-// start runs the node as its systemd unit would, unless it is already running. If block is set, it waits until the node is ready.
+// start runs the node as its systemd unit would, unless the node is already running. If the "block" argument is true, start waits
+// until the node is ready.
 func (s *server) start(ctx context.Context, block bool) error {
 	if s.running() {
 		return nil

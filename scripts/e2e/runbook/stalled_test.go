@@ -104,9 +104,9 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 	return nil
 }
 
-// The leader's disk stops accepting writes, so the node cannot even shut down normally. That must not disturb the other nodes,
-// and one of them must become the leader. The stalled node reports that it is not ready, and then exits so that it will be
-// restarted. When the disk works again, the node returns with every acknowledged write.
+// The leader's disk stops accepting writes, so the node cannot even shut down normally. The other nodes must keep working, and
+// one of them must become the leader. The stalled node reports that it is not ready, and then exits so that it will be restarted.
+// When the disk works again, the node returns with every acknowledged write.
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// backupTarget is a production server to back up. Its "command" field is the subcommand before "backup" or "restore", and is
-// empty for a node.
+// backupTarget is a production server to back up. Its "command" field is the subcommand before "backup" or "restore". That field
+// is empty for a node.
 type backupTarget struct{ name, command, settings, data string }
 
 var backupTargets = []backupTarget{

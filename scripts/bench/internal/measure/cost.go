@@ -74,9 +74,9 @@ const (
 	quietTime    = 2 * time.Second        // compactions are considered done after this long without table writes
 )
 
-// watchTables runs the load function, and then waits until the state's files stop growing. It returns their total growth,
-// including files that were later deleted, and the time at which the work ended. Growth equals bytes written, because Pebble only
-// appends to its files. While the load runs, the second callback is called at each poll.
+// watchTables calls the "load" function, and then waits until the state's files stop growing. It returns their total growth, and
+// the time at which the work ended. The growth includes files that were later deleted. It equals the bytes written, because
+// Pebble only appends to its files. While the load runs, watchTables calls the "meanwhile" function at each poll.
 func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reference measures the machine's speed during a load, as the CPU time of an Ed25519 verification. It is needed because registry
-// sizes are measured many minutes apart, and a virtual machine's speed changes meanwhile.
+// reference measures the machine's speed during a load, as the CPU time of an Ed25519 verification. The benchmarks of different
+// registry sizes run many minutes apart, and a virtual machine's speed changes in that time.
 type reference struct {
 	verifications int
 	processor     time.Duration

@@ -4,9 +4,9 @@ import "log"
 
 const maxSeries = 5
 
-// RepeatUntilCostIsSteady calls measureSeries until its cost stops rising, and returns the last cost. It checks written
-// bytes as well as CPU time, because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance,
-// because compactions are few and large.
+// RepeatUntilCostIsSteady calls measureSeries until the measured cost stops rising, and returns the last cost. It checks written
+// bytes as well as CPU time, because a machine that speeds up could hide a rise in CPU time. The tolerance for bytes is larger
+// than for CPU time, because compactions are few and large.
 func RepeatUntilCostIsSteady(measureSeries func() (WriteCost, error)) (WriteCost, error) {
 	var previous WriteCost
 	for range maxSeries {

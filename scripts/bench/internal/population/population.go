@@ -28,7 +28,7 @@ type Population struct {
 	Seed     [32]byte
 	Size     int // the passports have the numbers 0 to Size-1
 
-	keys []key // a key pool for all passports, large enough that compression gains nothing
+	keys []key // shared by all passports; there are enough keys that compression saves no space
 }
 
 type key struct {

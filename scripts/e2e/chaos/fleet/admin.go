@@ -38,7 +38,7 @@ func ClusterOverview(ctx context.Context, dataDir string) (wire.Overview, error)
 	return o, admin(dataDir).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
 }
 
-// AddMember adds the given node to the cluster. n must already be a member.
+// AddMember asks n, which must be a member, to add another node to the cluster.
 func (n *Node) AddMember(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathJoin, wire.Join{Name: other.Name, Address: other.Address, Replica: other.Replica}, nil)
 }

@@ -125,8 +125,8 @@ func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (exitA, exitB 
 	return exitA, exitB, err
 }
 
-// RunClone runs a second process with the node's name, on a copy of its data and at a spare address, until that process exits or
-// ctx is done. The original node keeps running.
+// RunClone starts a clone of the node: a second process with the same name, a copy of the data, and a spare address. The clone
+// runs until it exits or ctx is done. The original node keeps running.
 func (n *Node) RunClone(ctx context.Context, copiedDataDir string) (ExitResult, error) {
 	peer, http := n.fleet.wires.Addresses(spareHost)
 	return n.runOnce(ctx, spareHost, "DCANN_DATA="+copiedDataDir, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
@@ -157,7 +157,7 @@ func (n *Node) runOnce(ctx context.Context, host int, env ...string) (ExitResult
 	defer log.Close()
 	cmd := n.command(host, env...)
 	r, err := proc.Exec(ctx, cmd)
-	if cmd.ProcessState == nil { // the process never started; if it had, err would only mean that ctx is done
+	if cmd.ProcessState == nil { // the process never started. After a start, an error would only mean that ctx is done
 		return ExitResult{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
 	_, err = log.WriteString(r.Stdout + r.Stderr)

@@ -23,7 +23,7 @@ const diskSize = 4 << 30
 type disk struct {
 	mount, image string
 
-	// thaw locks mu, so a goroutine that holds mu must not write to the frozen disk: it would deadlock.
+	// A goroutine that holds mu must not write to the frozen disk. That would deadlock, because disk.thaw needs mu.
 	mu     sync.Mutex
 	frozen bool
 
@@ -54,9 +54,9 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 	return d, d.attach()
 }
 
-// attach mounts the file system, and retries until it is writable. Retries are needed after a power cut, which leaves the
-// previous mount shut down, so that every call on it fails. The kernel reuses that mount as long as any process holds it, even
-// just to look up a path.
+// attach mounts the file system, and retries until it is writable. A power cut shuts the previous mount down, and every call on
+// that mount then fails. Retries are needed because the kernel reuses the previous mount as long as any process holds it. Even a
+// path lookup holds it.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
@@ -145,8 +145,8 @@ func (d *disk) thawLocked() error {
 	return nil
 }
 
-// powerCut loses everything that was not synced. It shuts the file system down at once and mounts it again,
-// as after a power failure. No process may use it meanwhile.
+// powerCut simulates a power failure, which discards all unsynced writes. It shuts the file system down at once, and mounts it
+// again. No process may use the file system meanwhile.
 func (d *disk) powerCut() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -140,7 +140,7 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 }
 
 // TestBindMountedDiskIsWritableAfterPowerCut holds a bind mount during a power cut. Until the bind mount is released, each
-// remount reuses the file system that was shut down, so every call on it fails.
+// remount reuses the file system that was shut down. Every call on that file system fails.
 func TestBindMountedDiskIsWritableAfterPowerCut(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
@@ -154,7 +154,7 @@ func TestBindMountedDiskIsWritableAfterPowerCut(t *testing.T) {
 
 	released := make(chan error, 1)
 	go func() {
-		time.Sleep(200 * time.Millisecond) // the power cut itself takes far less
+		time.Sleep(200 * time.Millisecond) // the power cut itself takes far less time
 		released <- unix.Unmount(held, 0)
 	}()
 
@@ -187,7 +187,7 @@ func TestInjectedDiskFaultsAffectWrites(t *testing.T) {
 		t.Errorf("blocked write after the thaw: got %v, want success", err)
 	}
 
-	// Fill the disk with a ballast file, and delete the file. A power cut must not bring it back.
+	// Fill the disk with a ballast file, and delete the file. A power cut must not bring the file back.
 	if err := d.fill(0); err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func (n *Node) openLog() (*os.File, error) {
 	return os.OpenFile(n.LogFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 }
 
-// pipeLog returns a pipe for the server log of one process, and copies from it to LogFile until it is closed.
+// pipeLog returns a pipe for the server log of one process. It copies the pipe's content to LogFile until the pipe is closed.
 func (n *Node) pipeLog() (*os.File, error) {
 	file, err := n.openLog()
 	if err != nil {
@@ -53,7 +53,7 @@ func (n *Node) StallServerLog() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if log := n.log; log != nil {
-		blank := bytes.Repeat([]byte("\n"), logPipeSize+1) // one byte more than fits, so that this write blocks too
+		blank := bytes.Repeat([]byte("\n"), logPipeSize+1) // one byte more than the pipe holds, so that our own write blocks too
 		n.fleet.guards.Go(func() { _, _ = log.Write(blank) })
 	}
 }

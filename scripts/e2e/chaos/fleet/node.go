@@ -35,10 +35,10 @@ type Node struct {
 
 	mu      sync.Mutex
 	wanted  bool          // whether to restart the node when it exits
-	held    int           // number of running whileStopped calls, which delay a start
+	held    int           // number of running whileStopped calls; a start is deferred until they end
 	process *proc.Process // nil while none runs
 	log     *os.File      // the pipe that the process writes its log to
-	gone    chan struct{} // closed once the process has exited and process is nil
+	gone    chan struct{} // closed once the process has exited and n.process is nil
 	killed  *proc.Process // the last process that Kill or Stop has signalled
 	exits   map[string]int
 }
@@ -46,8 +46,8 @@ type Node struct {
 // restartDelay is how long the supervisor waits before it restarts a node. The delay is shorter than in the systemd unit.
 const restartDelay = 200 * time.Millisecond
 
-// RetainedRaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted
-// constantly and a node that was down for a few seconds needs a full snapshot.
+// RetainedRaftLogBytes is how much of the Raft log the nodes keep, in bytes. The value is small, so that the Raft log is
+// compacted constantly. A node that was down for a few seconds then needs a full snapshot.
 const RetainedRaftLogBytes = 1 << 20
 
 // URL returns the address for clients.
@@ -167,7 +167,7 @@ func (n *Node) Stop() error {
 	return nil
 }
 
-// expectExit tells the supervisor that the caller is about to end the process, and returns the process, or nil if none is
+// expectExit tells the supervisor that the caller is about to end the node's process. It returns that process, or nil if none is
 // running.
 func (n *Node) expectExit() (p *proc.Process, gone <-chan struct{}) {
 	n.mu.Lock()

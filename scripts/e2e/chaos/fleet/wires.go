@@ -106,8 +106,8 @@ func (n *namespaces) ip(i int) string   { return fmt.Sprintf("%s.%d", n.subnet, 
 
 func (n *namespaces) Addresses(i int) (string, string) { return n.ip(i) + ":7500", n.ip(i) + ":7400" }
 
-// Prefix enters only the network namespace. "ip netns exec" would also create a mount namespace, which would keep other nodes'
-// file systems mounted, so that they could not be unmounted.
+// Prefix enters only the network namespace. "ip netns exec" would also create a mount namespace. That namespace would hold the
+// other nodes' file systems, and they could then not be unmounted.
 func (n *namespaces) Prefix(i int) []string {
 	return []string{"nsenter", "--net=/run/netns/" + n.name(i), "--"}
 }

@@ -20,8 +20,8 @@ const (
 	maxAge         = 12 * time.Second
 )
 
-// These are the clients' request timeouts. A read must outlast a leader's freeze, so that it is still pending when the leader
-// resumes, and is among the first requests served.
+// These are the clients' request timeouts. A read's timeout must be longer than a leader's freeze. The read is then still pending
+// when the leader resumes, and is among the first requests served.
 const (
 	writeTimeout = 4 * time.Second
 	readTimeout  = 6 * time.Second
@@ -53,7 +53,7 @@ type desk struct {
 	current *file
 }
 
-// take returns the current passport, or a new one if the current one has reached its limits. The caller must call leave
+// take returns the current passport, or a new one if the current one has reached its limits. The caller must call file.leave
 // afterwards.
 func (d *desk) take() (*file, error) {
 	d.mu.Lock()
@@ -85,8 +85,8 @@ func (f *file) enter(now time.Duration) bool {
 	return true
 }
 
-// leave ends a call and records its event, if e is not nil. After the last call on a closed passport, it returns the finished
-// history.
+// leave ends a call, and records the event e unless it is nil. If this was the last call on a closed passport, leave returns the
+// finished history.
 func (f *file) leave(e *history.RequestEvent) *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -185,8 +185,8 @@ func (d *desk) leave(f *file, e *history.RequestEvent) {
 }
 
 // probe starts a background read of the passport that was just written, usually at the slowest node. That node may be a frozen or
-// partitioned leader that does not know that it was deposed. Meanwhile the client makes more writes, which a deposed leader would
-// miss. The caller must have obtained f from d.take.
+// partitioned leader that has been deposed without knowing it. While the read is pending, the client makes more writes, which a
+// deposed leader would miss. The caller must have obtained f from desk.take.
 func (c *client) probe(f *file) {
 	d := c.desk
 	select {

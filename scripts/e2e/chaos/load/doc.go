@@ -2,12 +2,12 @@
 // and read them at any node and at every consistency level. They record each call for package history.
 //
 // A desk is a small group of clients that compete for one passport at a time. A passport gets at most ten operations, which is
-// the hourly limit. After a few dozen calls, or when the passport is old, the desk hands its history to the checker and creates a
-// new passport. So every history is short enough to check, and the registry grows to many passports. All desks share one call
-// rate, which is low enough that the load itself causes no faults.
+// the hourly limit. After a few dozen calls, or when the passport is old, the desk hands the passport's history to the checker
+// and creates a new passport. This keeps every history short enough to check, and lets the registry grow to many passports. All
+// desks share one call rate, which is low enough that the load itself causes no faults.
 //
 // Clients know only the nodes' addresses. They do not know which node is the leader, frozen or partitioned, so they also send
 // requests to deposed leaders.
 //
-// Start at Load in load.go; caller.go sends the requests.
+// Start reading at Workload in load.go. The code in caller.go sends the requests.
 package load

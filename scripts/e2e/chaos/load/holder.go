@@ -29,7 +29,7 @@ func newHolder(country registry.Country) (*holder, error) {
 	return h, nil
 }
 
-// NewCreateOperation returns a signed operation that creates a new passport. Load's clients never touch that passport.
+// NewCreateOperation returns a signed operation that creates a new passport. The clients of a Workload never use that passport.
 func NewCreateOperation(country registry.Country) (*registry.Operation, error) {
 	h, err := newHolder(country)
 	if err != nil {

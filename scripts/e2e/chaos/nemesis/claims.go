@@ -85,7 +85,7 @@ func (c *claims) free(n *fleet.Node) {
 	c.freed = make(chan struct{})
 }
 
-// wait calls the try function, with mu held, until that function returns true. wait returns false when ctx is done.
+// wait calls the callback repeatedly, with mu held, until the callback returns true. wait returns false when ctx is done.
 func (c *claims) wait(ctx context.Context, try func() bool) bool {
 	for {
 		c.mu.Lock()

@@ -26,7 +26,7 @@ func halfOpen(ctx context.Context, l *lane) error {
 	}
 
 	l.pause(ctx, 2000, 4000)
-	l.recovered(ctx, HalfOpen) // while the clients are connected
+	l.recovered(ctx, HalfOpen) // check for recovery while the clients are still connected
 	end()
 	clients.Wait()
 	return nil

@@ -117,8 +117,8 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 	return do(data)
 }
 
-// expectDataRejected checks that n refused to start on the owner node's data, and that its error message names the owner.
-// Otherwise it reports a violation.
+// expectDataRejected reports a violation unless n refused to start on the owner node's data, with an error message that names the
+// owner.
 func (l *lane) expectDataRejected(n, owner *fleet.Node, end fleet.ExitResult) {
 	if end.Code != fleet.UsageExitCode || !strings.Contains(end.LastError(), "node "+owner.Name) {
 		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(

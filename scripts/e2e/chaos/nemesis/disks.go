@@ -37,13 +37,13 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 	return nil
 }
 
-// slowDisk freezes a disk repeatedly, which blocks its writes. With probability 1/stallOneIn, the freeze exceeds
-// cluster.Config.LogStall (10 s by default), so a leader must stop itself.
 const (
 	stallOneIn = 40
 	stall      = 12 * time.Second
 )
 
+// slowDisk freezes a disk repeatedly, which blocks its writes. With probability 1/stallOneIn, the freeze exceeds
+// cluster.Config.LogStall (10 s by default), so a leader must stop itself.
 func slowDisk(ctx context.Context, l *lane) (err error) {
 	stalls := l.random.IntN(stallOneIn) == 0
 	n := l.fleet.Nodes()[l.random.IntN(fleet.VoterCount+1)]

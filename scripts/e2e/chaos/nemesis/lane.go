@@ -41,8 +41,8 @@ type Nemesis struct {
 	goal int // maximum number of injections per kind; 0 means no limit
 }
 
-// fault is one kind of fault. Its strike function injects and then repairs the fault, and returns errSkipped if the fault was not
-// fully injected. Any other error is a defect of the harness.
+// fault is one kind of fault. Its "strike" function injects and then repairs the fault. That function returns errSkipped if the
+// fault was not fully injected. Any other error is a defect of the harness.
 type fault struct {
 	kind   Kind
 	needs  func(*fleet.Fleet) bool // reports whether the fleet supports the fault; nil means always
@@ -165,7 +165,7 @@ func (l *lane) run(ctx context.Context) error {
 }
 
 // pause waits for a random time in the given range of milliseconds, or until ctx is done. If the bounds are equal, it draws no
-// random number. Otherwise polling loops, which pause a varying number of times, would make the seeded plan irreproducible.
+// random number. Polling loops pause a varying number of times, so their draws would make the seeded plan irreproducible.
 func (l *lane) pause(ctx context.Context, least, most int) {
 	d := time.Duration(least) * time.Millisecond
 	if least < most {
@@ -179,8 +179,8 @@ func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
 }
 
-// claim claims the node that the callback picks. The callback receives the current leader. If the picked node gained or lost
-// leadership while the lane waited for it, claim retries.
+// claim claims the node that the callback picks. The callback receives the current leader. If the picked node gains or loses
+// leadership while the lane waits to claim it, the method starts again.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
 		leader, _ := l.fleet.Leader(ctx)
@@ -219,9 +219,9 @@ func (l *lane) others(n *fleet.Node) []*fleet.Node {
 	return slices.DeleteFunc(slices.Clone(l.fleet.VoterNodes()), func(o *fleet.Node) bool { return o == n })
 }
 
-// recoveryTimeout is how long the registry may take to recover after a fault is repaired. It is generous because four nodes, all
-// clients and all lanes share the machine, and because other faults may hit the same node meanwhile: a slow disk, a cut link, a
-// leader change. The summary's longest gap between writes shows the actual recovery time.
+// recoveryTimeout is how long the registry may take to recover after a fault is repaired. It is generous, because four nodes, all
+// clients and all lanes share the machine. The same node may also be hit by other faults meanwhile, such as a slow disk, a cut
+// link or a leader change. For the actual recovery time, see the longest gap between writes in the summary.
 const recoveryTimeout = time.Minute
 
 // recovered waits until another write is acknowledged and the given nodes are ready. If that takes longer than recoveryTimeout,

@@ -43,8 +43,8 @@ func members(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// diskLost wipes a voter and restarts it. It returns only when the node is a voter again: until then, losing another voter would
-// lose the quorum.
+// diskLost wipes a voter and restarts it. diskLost returns only when the node is a voter again. Until then, the loss of another
+// voter would break the quorum.
 func diskLost(ctx context.Context, l *lane) error {
 	n, err := l.follower(ctx)
 	if err != nil {
@@ -60,8 +60,8 @@ func diskLost(ctx context.Context, l *lane) error {
 		return err
 	}
 
-	// Wait for the node to be ready before checking its voter status. Until it is readmitted, the leader may still report its old
-	// status.
+	// Wait for the node to be ready before checking its voter status. Until the node is readmitted, the leader may still report
+	// the status from before the wipe.
 	l.recovered(ctx, DiskLost, n)
 	l.insist(ctx, n.Name+" lost its disk, and does not get its vote back",
 		func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) })

@@ -67,9 +67,9 @@ func rolledBack(ctx context.Context, l *lane) error {
 // can detect a rollback only if the restored data is older than the last exchange.
 const progressExchangeMillis = 4000
 
-// rollBackTogether rolls n back, so that some acknowledged writes survive on only one voter. It then starts n and the third
-// voter, which also lacks those writes. If n voted, these two would form a quorum, and the writes would be lost. The remaining
-// nodes start last.
+// rollBackTogether rolls n back, so that some acknowledged writes survive on only one voter. It then starts n and the other voter
+// that lacks those writes. If n voted, these two would form a quorum, and the writes would be lost. The remaining nodes start
+// last.
 func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
 	others := l.others(n)
 	behind := others[l.random.IntN(len(others))]
