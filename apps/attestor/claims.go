@@ -70,8 +70,8 @@ func isFalse(flag any) bool { return flag == false || flag == "false" }
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
 // renamed maps the identity provider's claims to the attestor's claim names, and omits those marked as unverified. With
-// RequireVerified, a phone number or e-mail address must be marked as verified. If it has no flag, it is omitted too, and is
-// listed in unflagged.
+// RequireVerified, it also omits a phone number or e-mail address that has no NAME_verified flag, and lists that claim in
+// unflagged.
 func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
 	ours = maps.Clone(theirs)
 	for name, their := range l.Names {
@@ -82,7 +82,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		if theirs[name] != nil { // the provider uses this name for another claim, and otherFlag belongs to that claim
+		if theirs[name] != nil { // otherFlag describes the provider's own claim of this name
 			otherFlag = nil
 		}
 

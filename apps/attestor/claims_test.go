@@ -11,7 +11,7 @@ import (
 )
 
 // With RequireVerified, a phone number is attested only if the provider marks that same number as verified. The fixture's
-// provider calls the claim msisdn. The attestor calls it phone_number, which the cases below refer to as "our name".
+// provider calls the claim msisdn, and the attestor calls it phone_number. In the cases below, "our name" means phone_number.
 func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
 	const (

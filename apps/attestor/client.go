@@ -58,7 +58,7 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
-		audience = l.Issuer // RFC 9126, section 2 requires providers to accept the issuer; FAPI 2.0 accepts nothing else
+		audience = l.Issuer // providers must accept this audience (RFC 9126, section 2), and FAPI 2.0 allows no other
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
 		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // only strings and numbers, so it cannot fail

@@ -72,13 +72,13 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	plain, _ := json.Marshal(p) // all its strings are ASCII, so it cannot fail
+	plain, _ := json.Marshal(p) // cannot fail, because all strings in p are ASCII
 	a.setCookie(w, jws.EncodeBase64(a.cookies.Seal(nil, nil, plain, nil)), int(loginLife/time.Second))
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// complete checks the remaining parameters, and sets p.Passport and p.Kind. The caller has already checked redirect_uri
-// and state, so it can report these errors to the wallet by a redirect.
+// complete checks the remaining parameters, and sets p.Passport and p.Kind. The caller has already checked redirect_uri and
+// state, so the caller can safely send a refusal to the wallet in a redirect.
 func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	passport, badID := registry.ParseID(q.Get("client_id"))
 	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })

@@ -88,7 +88,7 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 	}
 	endpoint := l.oidc.Endpoint()
 	if l.Key != nil {
-		endpoint.AuthStyle = oauth2.AuthStyleInParams // otherwise oauth2 would first try Basic authentication with an empty password
+		endpoint.AuthStyle = oauth2.AuthStyleInParams // by default, oauth2 first tries Basic authentication with an empty password
 	}
 	return &oauth2.Config{ClientID: l.ClientID, ClientSecret: l.secret(), Endpoint: endpoint,
 		RedirectURL: origin + attest.PathCallback, Scopes: append([]string{oidc.ScopeOpenID}, scopes...)}

@@ -29,7 +29,7 @@ type Config struct {
 	Company   *company.Company // must use Signer
 	Resolver  *resolver.Resolver
 	Rows      storage.Rows
-	Marker    string // path of the marker file, which records the published periods and is never restored from a backup
+	Marker    string // path of the marker file, which lists the published periods. A restore leaves it alone.
 	Questions *compare.Questions
 
 	// Listing is the offer. The coalition overwrites its ID, title, actions, terms and redirect URI.
@@ -140,8 +140,8 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's verified record allows its offer, and signs the offer. Gates reject a suspended coalition's
-// grants, so without this check the coalition would publish an empty table, which it could never replace.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. The check matters during a
+// suspension: gates then reject the coalition's grants, so the table would be empty. A published table can never be replaced.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
@@ -183,7 +183,7 @@ func (c *Coalition) Status() Status {
 	return s
 }
 
-// note updates the status. Copies of the status share its maps and its Count, so the change function must replace them rather
+// note updates the status. Copies of the status share its maps and its Count, so the callback must replace those values rather
 // than modify them.
 func (c *Coalition) note(change func(*Status)) {
 	c.mu.Lock()

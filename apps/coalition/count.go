@@ -151,8 +151,8 @@ func (c *Coalition) read(ctx context.Context, r *reading) GrantOutcome {
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
 		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
-			// These errors are temporary, but do not return Unreadable: publication waits for Unreadable answers, so one member
-			// could delay every table.
+			// These errors are temporary, but the outcome must not be Unreadable. The coalition waits for Unreadable answers
+			// before it publishes, so one member could delay every table.
 			return ReadRefused
 		case isTemporary(err):
 			return Unreadable
@@ -217,7 +217,7 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 }
 
 // tidy removes the members whose grants have ended or have the wrong terms. It also replaces each superseded grant with its
-// successor, unless the successor could not be read or the successor's gate has reached MaxMembers.
+// successor. It keeps the old grant if the successor could not be read, or if the successor's gate has reached MaxMembers.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added := map[registry.ID][]change{}

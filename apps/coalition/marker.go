@@ -16,7 +16,7 @@ import (
 // rollback of the store. A table is served only after its period is recorded in the file.
 type markerFile struct {
 	V      int       `json:"v"`
-	Since  time.Time `json:"since"`           // when the file was created; tables published before then are not recorded
+	Since  time.Time `json:"since"`           // when the file was created; earlier tables are not in the file
 	Period string    `json:"period,omitzero"` // the last published period
 	End    time.Time `json:"end,omitzero"`    // the end of that period
 }

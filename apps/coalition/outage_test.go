@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A marker file beside the store records the last published period, so that restoring an old store cannot publish it again.
-// The fixture starts in January 2027, with monthly tables.
+// A marker file beside the store records the last published period, so that the period is not published again after an old store
+// is restored. The fixture starts in January 2027, with monthly tables.
 func TestRestoredStoreDoesNotRepublishPeriod(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -68,7 +68,8 @@ func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
 		var proxy faultproxy.Proxy
 		s.vault.SetHandler(proxy.Handler(s.vault.Gate))
 		for _, fault := range faultproxy.Faults {
-			// Inject the fault at the first request, then the second, and so on, until the read finishes without reaching it.
+			// Inject the fault at the first request, then at the second, and so on, until a read finishes without hitting the
+			// fault.
 			for at, hit := 0, true; hit; at++ {
 				proxy.SetRule(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				got := s.read(t.Context(), &reading{at: member{g.Aud, g.Name}})
@@ -176,8 +177,8 @@ func TestOnlyFailedReadsAreRetried(t *testing.T) {
 	})
 }
 
-// With MaxMembers = 1, the second member is left out because the first has joined. The first member's joining thus changes two of
-// the table's counts, but the noise only hides a change in one.
+// With MaxMembers = 1, the first member takes the place of the second. By joining, one person would change two of the table's
+// counts, but the noise only hides a change in one count.
 func TestTableIsWithheldWhenMemberLimitIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// recountAfter is how long PollAndPublish waits before it counts again, if a count was not published. The delay is long because
-// members see each count as an access to their data.
+// recountAfter is how long PollAndPublish waits before it counts the answers again, if the last count produced no table. The
+// delay is long because members see each count as an access to their data.
 const recountAfter = time.Hour
 
 // TallyResult is the result of reading all members' answers once.
@@ -171,17 +171,18 @@ type omissions struct {
 }
 
 // tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, counting
-// one member means leaving out another. One person's membership could then change two of the table's counts, and the noise only
-// hides a change in one count.
+// one member means leaving out another. By joining, one person could then change two cells of the table, but the noise only hides
+// a change in one cell.
 func tooManyMembersError(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
 		period.Name)
 }
 
-// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every count in
-// their access logs, so publish does not start a count that is certain to fail. A gate with too many members does not prevent the
-// count: counting removes ended grants, which may bring that gate under the limit.
+// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll.
+//
+// Members see every count in their access logs, so publish does not start a count that is certain to fail. It does count when a
+// gate has too many members, because counting removes ended grants and may bring that gate under the limit.
 func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*TallyResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {

@@ -41,7 +41,7 @@ type release struct {
 type gateRow struct {
 	Cursor  string  `json:"cursor"` // the position of the last receipt read
 	Members int     `json:"members"`
-	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant dropped because of MaxMembers
+	Dropped *string `json:"dropped,omitzero"` // where to resume reading, if MaxMembers caused a grant to be dropped
 }
 
 // member identifies a grant that a holder gave to the coalition. The grant is not verified until a count reads it.
@@ -85,9 +85,11 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table whose period begins at the given start time. It fails if the previous table's period ends after that
-// time. The table's counts are saved only by this commit, and are served only after it, so a crash cannot produce two tables for
-// one period.
+// release stores a table, unless its period overlaps the previous table's. start is the beginning of the new period, and an
+// overlap is an error.
+//
+// A crash cannot produce two tables for one period: only this commit saves the counts, and the coalition serves them only after
+// the commit.
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release

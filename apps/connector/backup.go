@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	keyFormat    = "connector" // package customers refuses a non-empty store without this row
+	keyFormat    = "connector" // a non-empty store cannot be opened without this row
 	keyRestoring = "restoring" // replaces keyFormat while a restore is unfinished
 	leases       = "lease/"    // key prefix; leases belong to running connectors, so backups omit them
 	customerRows = "customer/" // key prefix; one row per customer and application
@@ -115,9 +115,9 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 	}
 }
 
-// Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run again.
-// Login keys are not restored, because the backup may hold keys that have since leaked and been replaced. The connector generates
-// new ones.
+// Restore fills an empty store from a backup. If Restore fails, connectors refuse to open the store, and Restore can be run
+// again. Login keys are not restored, because the backup may hold keys that have since leaked and been replaced. The connector
+// generates new login keys.
 func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows) (BackupInfo, error) {
 	var format []byte
 	waiting := map[string][]byte{}

@@ -82,8 +82,8 @@ func TestVerifyBackupDetectsTruncationAndBitFlips(t *testing.T) {
 	}
 }
 
-// Restore commits in batches of rows, so a truncated backup leaves a half-filled store. That store must not open, but must
-// accept another restore.
+// Restore commits in batches of rows, so a truncated backup leaves a half-filled store. Opening that store must fail, and a
+// second restore into it must succeed.
 func TestFailedRestoreCanBeRetried(t *testing.T) {
 	large, _ := backupOf(t, 2*batch+1)
 	to := newRows(t, nil)

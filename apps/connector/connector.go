@@ -1,8 +1,8 @@
 // Package connector assembles a company's connector (docs/apps/connector.md). For the company's applications, the connector is an
-// OpenID Connect provider (package login), a REST API (package api) and a webhook sender (package webhooks). The connector's data
-// is stored by package customers, and kept up to date by package updates.
+// OpenID Connect provider (package login), a REST API (package api) and a webhook sender (package webhooks). The "customers"
+// package stores the connector's data, and the "updates" package keeps that data current.
 //
-// Start reading at package customers. Backup and restore are in backup.go.
+// Start reading at the "customers" package. Backup and restore are in backup.go.
 package connector
 
 import (
@@ -102,7 +102,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.RegisterRoutes(c.Public) // not done in assemble, because Settings.Check would then log each route
+	c.Login.RegisterRoutes(c.Public) // not in assemble, because Settings.Check calls assemble and must not log the routes
 	return c, nil
 }
 

@@ -92,7 +92,7 @@ func (s *fixture) runWithKills() {
 	first.start(s.T)
 	testkit.Eventually(s.T, "a refused webhook", func() bool { return slices.ContainsFunc(s.received(), refused) })
 
-	// Kill all connectors after the application has received an event, but before they see its response.
+	// Kill all connectors after the application has received an event, but before they see the application's response.
 	s.killAtWebhook.Store(true)
 	s.webhookDown.Store(false)
 	testkit.RetryUntilOKWithin(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.ConditionAsErrorFunc("a webhook after the outage", func() bool {
@@ -145,8 +145,8 @@ const verifier = "a-verifier-of-more-than-forty-three-characters"
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
-// logIn signs h in, starting at one connector and finishing at the other. Once it has an authorization code, it never starts
-// over, because a second login would hide that the connector had lost the customer.
+// logIn signs h in. The login starts at one connector and finishes at the other. After receiving an authorization code, logIn
+// never starts over: if the connector had lost the customer, a second login would hide the loss.
 func (s *fixture) logIn(h *holder) {
 	s.AdvanceClock(0) // publishes a new checkpoint
 	begin := s.connectors[0]
@@ -265,8 +265,8 @@ func (s *fixture) revoke(h *holder) {
 	h.events = append(h.events, customers.EventRevoked)
 }
 
-// appendAcrossKill appends a record through the first connector. It then kills the last connector, and sends the same request,
-// with the same idempotency key, to that connector after its restart.
+// appendAcrossKill appends a record through the first connector. It then kills and restarts the last connector, and repeats the
+// request there with the same idempotency key.
 func (s *fixture) appendAcrossKill(h *holder) {
 	const record = `{"id":"1","orderDate":"2026-01-02","seller":"Marrowbone","name":"Tea","orderQuantity":1,"price":"4.50",` +
 		`"priceCurrency":"EUR"}`

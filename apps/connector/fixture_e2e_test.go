@@ -203,8 +203,8 @@ type reply struct {
 	body []byte
 }
 
-// send starts the connector if it is down, and sends it a request. If the connector is among the victims, it is killed
-// during one request in four, at a random moment. ok is false if the kill has interrupted the request.
+// send sends a request to a connector, after starting the connector if necessary. A connector in s.victims is killed at a random
+// moment during one request in four. ok is false if the kill interrupted the request.
 func (s *fixture) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
 	s.Helper()
 	p.start(s.T)

@@ -14,7 +14,7 @@ import (
 // keyTimeline is the key of the timelineRow. Backups omit it, and a restore writes a new one.
 const keyTimeline = "history"
 
-// timelineRow identifies the store's timeline. Backup retention uses the ID to avoid deleting the backups of the company's other
+// timelineRow identifies the store's timeline. When old backups are pruned, the ID protects the backups of the company's other
 // stores.
 type timelineRow struct {
 	ID string `json:"id"` // random
@@ -22,8 +22,8 @@ type timelineRow struct {
 	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible is the last backup time that was not in the far future. While BackedUp is in the far future, Credible is used in
-	// its place. BackedUp is still kept, because it may be right and the current clock wrong.
+	// Credible is the last backup time that was not in the far future. It is used instead of BackedUp while BackedUp is in the
+	// far future. The row still keeps BackedUp, because the current clock may be the one that is wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 

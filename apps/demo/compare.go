@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	madeUpPeople = "300" // enough to leave a group of 200 when one age range is excluded
+	madeUpPeople = "300" // enough that 200 people remain when one age range is excluded
 	questions    = `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30,40,50,65]},"edges":[0,1000,5000,20000,50000,100000],
 "texts":{"en":{"title":"Savings of made-up people","age":"Age in years","value":"Savings in EUR"},
 "de":{"title":"Erspartes erfundener Personen","age":"Alter in Jahren","value":"Erspartes in EUR"}}}`
 )
 
-// startCoalition registers a coalition, starts its server, and sets $club. Simulated members then join in the background, and
-// s.joined waits for them. Call the returned function before stopping the servers.
+// startCoalition registers a coalition, starts its server, and sets $club. Simulated members then join in the background. To wait
+// for them, use s.joined. Call the returned function before stopping the servers.
 func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 	free, err := freeAddresses(1)
 	if err != nil {

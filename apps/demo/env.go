@@ -17,20 +17,20 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// envFile is a shell script with the demo's settings, and begins with envHead. It exists in the --data directory while the demo
-// is ready for use.
+// envFile is the name of a shell script with the demo's settings. The script begins with envHead, and exists in the --data
+// directory while the demo is ready for use.
 const (
 	envFile = "env"
 	envHead = "# Settings for a shell beside dcann demo.\n"
 )
 
-// The file env.json holds the same settings as envFile, for programs to read. It begins with jsonHead.
+// The file env.json begins with jsonHead. It holds the same settings as envFile, for programs to read.
 const (
 	jsonSuffix = ".json"
 	jsonHead   = "{\n  \"generator\": \"dcann demo\","
 )
 
-// envGuard is shell code that makes sourcing envFile fail if the demo's process has exited.
+// envGuard is shell code in envFile. If the demo's process has exited, this code fails when the file is sourced.
 const envGuard = `if ! kill -0 %d 2>/dev/null; then
   echo "the dcann demo that wrote these settings has ended: start it again" >&2
   return 1
@@ -52,8 +52,7 @@ var envVariables = [][2]string{
 	{"nodes", "$xz"}, // all nodes' URLs; DCANN_REGISTRY holds only one, because programs append paths to it
 }
 
-// writeEnv writes the demo's settings twice: first as JSON, at the given path plus ".json", and then as a shell script at the
-// path.
+// writeEnv writes the demo's settings to two files: first FILE.json, and then the shell script FILE.
 func writeEnv(sh *shell, file string) error {
 	if err := writeEnvJSON(sh, file+jsonSuffix); err != nil {
 		return err
@@ -88,9 +87,9 @@ func writeEnvJSON(sh *shell, file string) error {
 
 // publishSettings creates a settings file that disappears when the demo exits.
 //
-// Scripts wait until the file exists, and a killed demo cannot remove it. On Linux the file is therefore a symlink whose target
-// passes through /proc/PID, which vanishes with the process. On other systems a stale file remains, and can be recognised only by
-// the process ID in it.
+// Scripts wait until the file exists, so a stale file would mislead them. A killed demo cannot remove the file. On Linux the file
+// is therefore a symlink whose target passes through /proc/PID, which vanishes with the process. On other systems a stale file
+// remains, and only the process ID inside shows that it is stale.
 func publishSettings(sh *shell, file string, text []byte) error {
 	stored := sh.path(filepath.Base(file))
 	if err := durable.Create(stored, text, 0o600); err != nil {
@@ -114,7 +113,7 @@ func linkWhileRunning(path, link string) error {
 // envTarget matches the target of a symlink that publishSettings creates.
 var envTarget = regexp.MustCompile(`^/proc/\d+/root/.*/env(\.json)?$`)
 
-// removeOldEnv removes the settings files left by a killed demo. It returns an error if a file has the same name but was not
+// removeOldEnv removes the settings files left by a killed demo. It returns an error if a file with one of those names was not
 // written by the demo.
 func removeOldEnv(file string) error {
 	if err := removeOldSettings(file, envHead); err != nil {

@@ -44,8 +44,8 @@ func (s *grantScenes) shopReads(ctx context.Context) error {
 	return s.browser.visit(ctx, s.browser.await, "$back", http.StatusOK, s.sh.expand("read $year at Vault One in xy"))
 }
 
-// restIsRefused shows that the gate rejects reads outside the grant. It calls the gate directly, because package company never
-// sends a token to a URL outside the grant.
+// restIsRefused shows that the gate rejects reads outside the grant. It calls the gate directly, because the "company" package
+// never sends a token to a URL outside the grant.
 func (s *grantScenes) restIsRefused(ctx context.Context) error {
 	if _, err := s.sh.run(ctx, "fetch grant $link $back"+asShop+" > $dir/alice.grant"); err != nil {
 		return err

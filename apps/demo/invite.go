@@ -39,8 +39,8 @@ func (h *handover) run(ctx context.Context, env string) error {
 	return h.servers.fleet.watch(ctx)
 }
 
-// prepare starts the remaining servers and creates the shop's sample customer. It does both concurrently, because they mostly
-// wait for the registry to publish their changes.
+// prepare starts the remaining servers and creates the shop's sample customer. The two tasks run concurrently, because both
+// mostly wait for the registry to publish their changes.
 func (h *handover) prepare(ctx context.Context) error {
 	customer := newCustomer(h.sh, h.orders)
 	var made map[string]string
@@ -64,8 +64,8 @@ func (h *handover) prepare(ctx context.Context) error {
 	return nil
 }
 
-// startWebsite serves the directory $www and the application at $APP_URL under $domain. An organisation that the user registers
-// can then prove that it owns the domain.
+// startWebsite serves two things under $domain: the directory $www, and the application at $APP_URL. With this website, the user
+// can prove that a newly registered organisation owns the domain.
 func (h *handover) startWebsite() (stop func(), _ error) {
 	app, err := url.Parse(h.sh.vars["app"])
 	if err != nil {

@@ -188,8 +188,8 @@ func (s *servers) newFollower(name string, args ...string) *process {
 		args: slices.Concat(args, []string{"--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
-// register creates and accredits an organisation, and stores its DID in the shell variable that the id argument names. It returns
-// once the registry can prove the accreditation.
+// register creates and accredits an organisation. The value of "id" names the shell variable that receives the organisation's
+// DID. register returns once the registry can prove the accreditation.
 func (s *servers) register(ctx context.Context, id, name, country, flags string) (err error) {
 	at := " --registry $" + country + patiently
 	if err := s.sh.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {

@@ -41,10 +41,11 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 	return g.folders.EachFolder(ctx, filter, fn)
 }
 
-// AssignFolder assigns a folder to a passport, under the given strandID. The provider chooses the folder, for example an account's
-// directory at the upstream. If the folder's name is not a valid strand path, such as anna@example.org, the strand gets a random
-// path that is mapped to the folder. AssignFolder is idempotent. A new assignment fails unless the registry proves that the passport
-// is active.
+// AssignFolder assigns a folder to a passport, under the given strandID. The provider chooses the folder, for example an
+// account's directory at the upstream. A folder name such as anna@example.org is not a valid strand path. For such a name, the
+// strand gets a random path that is mapped to the folder.
+//
+// AssignFolder is idempotent. A new assignment fails unless the registry proves that the passport is active.
 func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
 	if err := rows.ReadOnlyMode(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err
@@ -78,10 +79,10 @@ func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
 }
 
 // UnassignFolder undoes AssignFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
-// files untouched. The holder cannot undelete the folder, and it can be assigned again immediately.
+// files untouched. The holder cannot undelete the folder, and the provider can assign it again immediately.
 //
-// UnassignFolder also works in two special cases: a restore has lost the folder's assignment, or an erase has kept the folder
-// because its owner was uncertain.
+// UnassignFolder also works if the folder's assignment was lost in a restore, or if the folder was kept during an erasure because
+// its owner was uncertain.
 func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
@@ -106,8 +107,10 @@ func (g *Gate) RemoveFile(ctx context.Context, filePath string) error {
 // When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
 func (g *Gate) RotateTokenSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
-// PromoteRestoredStore declares that this gate's restored or copied store permanently replaces the original. Until then,
-// Gate.Checks reports a warning, and background jobs delete nothing at an upstream or in shared blob storage such as a bucket.
+// PromoteRestoredStore declares that this gate's restored or copied store permanently replaces the original. Until the store is
+// promoted, Gate.Checks reports a warning, and background jobs delete nothing at an upstream or in shared blob storage such as a
+// bucket.
+//
 // One call covers all gates that share the store. PromoteRestoredStore is idempotent, and can take half a minute. It fails if the
 // original gate is still running.
 func (g *Gate) PromoteRestoredStore(ctx context.Context) error {
@@ -180,8 +183,8 @@ func (g *Gate) WriteBackup(ctx context.Context, w io.Writer, withFiles bool) err
 }
 
 // backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. The list always
-// includes "", the system's temporary directory, because a backup must work when the gate's own disk is full or has failed. That
-// directory cannot be the only candidate, because it is read-only in many containers.
+// includes the system's temporary directory, written as "", because a backup must work when the gate's own disk is full or has
+// failed. That directory cannot be the only candidate, because it is read-only in many containers.
 func (g *Gate) backupTempDirs() []string {
 	if os.Getenv("TMPDIR") != "" || !g.config.HasRoom() {
 		return []string{"", g.config.TempDir}

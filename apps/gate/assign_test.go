@@ -44,8 +44,8 @@ func TestAddFolderRequiresActivePassport(t *testing.T) {
 	})
 }
 
-// The provider mistakenly assigns Bob's folder to Alice, who then grants access to it. After UnassignFolder, the folder must be
-// out of reach of Alice and her grant, and must survive her erasure.
+// The provider mistakenly assigns Bob's folder to Alice, who then grants access to it. After UnassignFolder, neither Alice nor
+// her grantee may reach the folder, and erasing Alice must not delete it.
 func TestEraseDoesNotDeleteUnassignedFolder(t *testing.T) {
 	for _, folder := range []string{"accounts/1", "bob@example.org"} {
 		for _, restored := range []string{"never", "before the erase", "after the erase"} {

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// TimelineID returns the ID of the store's timeline. Backup retention uses the ID to avoid deleting one timeline's backups in
-// favour of another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins
+// TimelineID returns the ID of the store's timeline. When old backups are pruned, the ID keeps one timeline's backups from
+// displacing another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins
 // a new timeline.
 //
-// A gate that may be running on a copy of the database also begins a new timeline, and keeps that timeline after
+// A gate also begins a new timeline if it may be running on a copy of the database. It keeps that timeline after
 // PromoteRestoredStore. At such a gate, the first call of TimelineID takes up to three seconds.
 func (g *Gate) TimelineID(ctx context.Context) (string, error) {
 	branch, err := g.ownership.DatabaseCopyName(ctx)

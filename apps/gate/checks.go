@@ -22,8 +22,8 @@ const (
 )
 
 // Checks runs the gate's readiness checks, which do I/O. A check fails if the gate cannot serve requests at all, or cannot store
-// a revocation. After a failure, the remaining checks are skipped. If there are only warnings, holders can still revoke, so the
-// gate should stay in service. The messages are meant for the operator, and can contain internal addresses.
+// a revocation. After a failure, the remaining checks are skipped. A gate that has only warnings should stay in service, because
+// holders can still revoke their grants there. The messages are meant for the operator, and can contain internal addresses.
 func (g *Gate) Checks(ctx context.Context) readiness.List {
 	journalWarnings, err := g.guard.Check(ctx)
 	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}

@@ -56,28 +56,28 @@ type Config struct {
 	Upstream *upstream.Client
 
 	// Revocations is the path of the gate's revocation journal, which records each revocation, deletion and block. Put it on a
-	// different disk from Rows, and give each gate its own: New rejects a journal that another gate has open. The gate also
-	// writes two small files at the same path, with the suffixes ".seen" and ".lock".
+	// different disk from Rows. Each gate needs its own journal: New rejects one that another gate has open. The gate also writes
+	// two small files at the same path, with the suffixes ".seen" and ".lock".
 	Revocations string
 
-	// TempDir is the directory for the temporary file that the replay of a long journal needs. That file is about as large as the
-	// journal. A backup writes its file list to TempDir too, unless the environment variable TMPDIR is set. Default: os.TempDir.
+	// TempDir is a directory for temporary files. Replaying a long journal needs a file about as large as the journal. A backup
+	// writes its file list to TempDir too, unless the environment variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate start once even though data written before this time is missing: see ErrDataMissing. Setting it
-	// deletes nothing. The time must not be in the future, and has no effect once it is a day old.
+	// AcceptLoss lets the gate start once despite missing data (see ErrDataMissing), if that data was written before the given
+	// time. Setting AcceptLoss deletes nothing. The time must not be in the future, and has no effect once it is a day old.
 	AcceptLoss time.Time
 
 	// LostParts lists the losses that AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, AcceptLoss applies
 	// only if exactly one part is lost.
 	LostParts []string
 
-	// SoleJournal declares that no other gate shares Rows. If a gate has run on the store before, a missing journal is then
-	// treated as data loss.
+	// SoleJournal declares that no other gate shares Rows. With this setting, a missing journal counts as data loss, unless no
+	// gate has run on the store yet.
 	SoleJournal bool
 
-	// FindEarlierStore is called if the store is new and the gate itself finds no trace of an earlier store. It returns a
-	// sentence that describes other evidence of an earlier store, or "". It may be nil.
+	// FindEarlierStore is called if the store is new and the gate finds no trace of an earlier store. If the function finds such
+	// a trace elsewhere, it returns a sentence that describes the trace. Otherwise it returns "". It may be nil.
 	FindEarlierStore func(context.Context) string
 
 	// NoticeTransport sends notices to the domains of companies. The default is fetch.NewTransport(nil), which allows only

@@ -77,7 +77,7 @@ type CustomerAbsence struct {
 }
 
 // absencesOf returns the periods during which a customer was away. An earlier release did not record when a customer's last
-// folder was deleted. If that time is missing, the absence begins with the last month in which the customer had any usage.
+// folder was deleted. For such a customer, the absence begins with the last month that has any usage.
 func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []CustomerAbsence) {
 	for _, span := range c.Away {
 		all = append(all, CustomerAbsence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})

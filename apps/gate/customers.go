@@ -67,9 +67,11 @@ func (cs *Customers) CancelInvitation(ctx context.Context, invitationID string) 
 	return cs.invitations.Cancel(ctx, invitationID)
 }
 
-// ForEachCustomer calls fn for each customer in passport order, and stops at the first error. It starts after the given passport, or at the
-// beginning if that is empty. It also queries the registries, for at most 100 customers a second, to find the customers who have
-// closed their passports or moved away. Traffic counts from other gates are up to a minute old.
+// ForEachCustomer calls fn for each customer in passport order, and stops at the first error. It starts after the given passport
+// ID, or at the beginning if the ID is empty.
+//
+// To find the customers who have closed their passports or moved away, it queries the registries, for at most 100 customers a
+// second. Traffic counts from other gates are up to a minute old.
 func (cs *Customers) ForEachCustomer(ctx context.Context, after registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err
@@ -89,7 +91,7 @@ func (cs *Customers) ForEachCustomer(ctx context.Context, after registry.ID, fn 
 	})
 }
 
-// Get returns one customer like Each, but without querying a registry.
+// Get returns one customer as ForEachCustomer would, but without querying a registry.
 func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
 	if err := cs.meter.Save(ctx); err != nil {
 		return Customer{}, err

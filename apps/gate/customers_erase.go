@@ -11,8 +11,7 @@ import (
 )
 
 // ErrFilesMayRemain means that an upstream may still hold the files of an erased customer or a removed folder. Either the
-// upstream cannot list folders, or it has failed the test with which the gate checks its listings and deletions. The wrapping
-// error names the folders.
+// upstream cannot list folders, or it has failed the gate's test of listing and deleting. The wrapping error names the folders.
 var ErrFilesMayRemain error = files.ErrFilesMayRemain
 
 type EraseResult struct {
@@ -26,18 +25,18 @@ type EraseResult struct {
 }
 
 // Erase ends a customer's grants, and permanently removes their folders, files, trash, grants, receipts, profile and usage. It
-// also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. After a restore,
-// replaying the revocation journal erases the customer again. After a failure the customer stays blocked, and background
-// maintenance finishes the erase. The error ErrFilesMayRemain means that the gate has done all it can. Each call returns that
-// error until ConfirmFoldersDeleted is called.
+// also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. It reports whether the
+// stores had any data about the customer. After a restore, replaying the revocation journal erases the customer again.
 //
-// If the customer has moved away, their grants are not revoked, but stopped: they fail with grant.StrandGone. To know whether the
-// customer has moved, the gate needs a fresh proof of the passport. During an outage of the passport's registry, Erase deletes
-// the files and fails, and the gate finishes the erase once the registry responds. If the registry responds without a valid
-// proof, all grants are stopped.
+// If Erase fails, the customer stays blocked, and background maintenance finishes the work. The error ErrFilesMayRemain means
+// that the gate has done all it can. Each call returns that error until ConfirmFoldersDeleted is called.
 //
-// Each gate has its own cache of records, so call Erase at every gate. Erase reports whether the stores had any data about the
-// customer.
+// If the customer has moved away, their grants are stopped instead of revoked. A stopped grant fails with grant.StrandGone. To
+// know whether the customer has moved, the gate needs a fresh proof of the passport. If the passport's registry is down, Erase
+// deletes the files and returns an error, and the gate finishes the work once the registry responds. If the registry responds
+// without a valid proof, all grants are stopped.
+//
+// Each gate has its own cache of records, so call Erase at every gate.
 //
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (hadData bool, _ error) {
@@ -61,7 +60,7 @@ func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Eras
 	return done, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// ConfirmFoldersDeleted records that the provider has deleted the upstream folders that an erase reported with ErrFilesMayRemain. It
+// ConfirmFoldersDeleted records that the provider has deleted the upstream folders named in an ErrFilesMayRemain error. It
 // returns those folders.
 func (cs *Customers) ConfirmFoldersDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	return cs.upstream.ConfirmLeftoversDeleted(ctx, passport)

@@ -116,8 +116,8 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 	})
 }
 
-// Each case uploads the content in its field "was", and then replaces the blob's content with its field "is", behind the gate's
-// back.
+// Each case uploads the text in the field "was". Behind the gate's back, it then overwrites the blob with the text in the field
+// "is".
 func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -174,7 +174,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.equal("damaged", s.item("changed").Damaged, false)
 		s.noError(s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
 		s.noError(s.vault.Gate.CheckIntegrity(ctx))
-		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // "changed" is the deleted version
+		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // "changed" is in the trash
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
 		s.equal("damaged files", int(s.vault.Gate.DamagedFileCount()), 3)
 

@@ -69,8 +69,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 
 	// A name such as "é" has two Unicode spellings. A read matches the file under either spelling. A write matches the other
-	// spelling only if the request opts in. The opt-in exists because older wallets that move a strand copy both spellings as
-	// separate files, and neither copy may overwrite the other.
+	// spelling only if the request opts in. That is for older wallets: when they move a strand, they copy each spelling as a
+	// separate file, and neither copy may overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
@@ -181,7 +181,8 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 	})
 }
 
-// read sends a file or a listing under a grant. It calls the begin function before the first byte of a successful response.
+// read sends a file or a listing under a grant. It calls the "begin" callback before it sends the first byte of a successful
+// response.
 func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func() error) error {
 	c.holder = a.Row.Content.Iss
 	at, err := rows.LocateFile(a.Row.Content.Iss, a.Facts.Path, route)

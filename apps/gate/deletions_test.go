@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// deletionsOnRequest lists the functions that may delete files without the check in files.Deleter, each with the request that it
-// serves. Background jobs must not call any of them.
+// deletionsOnRequest lists the functions that may delete files without the check in files.Deleter. Each value describes the
+// request that the function serves. Background jobs must not call any of these functions.
 var deletionsOnRequest = map[string]string{
 	"admin.go RemoveFile":           "the provider removes a file",
 	"admin.go RemoveFolder":         "the provider removes a place",

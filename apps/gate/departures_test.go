@@ -11,8 +11,8 @@ import (
 )
 
 // A customer is billed as "active" up to and including the month in which they stop using their last folder, and as "left"
-// afterwards. Alice joins in January 2000, when synctest's clock starts, and each case has her do something in February. In
-// April, the provider bills all four months.
+// afterwards. Alice joins in January 2000, when synctest's clock starts. The cases differ in what she does in February. In April,
+// the provider bills all four months.
 func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	t.Parallel()
 	const stays, leaves = "active active active active", "active active left left"

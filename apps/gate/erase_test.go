@@ -108,7 +108,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
 		s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
-		s.AdvanceClock(2 * time.Hour) // after SetFault, so that background work cannot refresh Alice's cached record
+		s.AdvanceClock(2 * time.Hour) // after the fault is set, so that background work cannot refresh Alice's record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
 		s.World.SetLookupFault(s.alice.ID, nil)

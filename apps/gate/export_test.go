@@ -99,8 +99,8 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 	})
 }
 
-// CopyGrants fills the store with n grants for a benchmark. To make grant i, it finds the grant that tokenOf(i) belongs to, and
-// copies all that grant's rows under a new name. It returns tokens for the first copies, and the argument "sample" says how many.
+// CopyGrants fills the store with n grants for a benchmark. Grant i is a copy, under a new name, of all rows of the grant that
+// tokenOf(i) belongs to. CopyGrants returns tokens for the first copies. The argument "sample" is the number of tokens.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)

@@ -31,9 +31,11 @@ import (
 
 // This file opens and closes a Gate. assemble.go builds its components.
 //
-// A gate keeps its state in a store, which several gates of one provider may share. Each gate also appends revocations and
-// deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
-// called the issuer, and the id of its key) comes from the provider's record in the registry.
+// A gate keeps its state in a store, which several gates of one provider may share. Each gate also has a file of its own, the
+// journal. The gate appends revocations and deletions to the journal, and replays them if the store loses commits.
+//
+// A gate's identity comes from the provider's record in the registry. It consists of the gate's URL (the issuer) and the ID of
+// its key.
 
 // ErrDataMissing means that the store, the journal, the files directory, the bucket or the upstream is missing data that the gate
 // once had. See Config.AcceptLoss.
@@ -45,7 +47,7 @@ type Gate struct {
 	now    func() time.Time
 	store  rows.Store
 
-	journal     *journal.File // owned by the guard field
+	journal     *journal.File // owned by Gate.guard
 	guard       *rollback.Guard
 	ownership   *ownership.DeletionGuard
 	parties     *lookups.Resolver
@@ -105,7 +107,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 
 	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
-	// serving. Continuing is safe, because the gate never accepts a permanent secret, and retries this step in the background.
+	// serving. Continuing is safe, because the gate never accepts a permanent secret. It retries the upgrade in the background.
 	if err := g.secrets.PersistSecretRevocation(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}

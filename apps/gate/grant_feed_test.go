@@ -22,14 +22,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// subscribed edits a grant so that it subscribes to addresses, and to purchases since January 2026.
+// subscribed edits a grant to add a subscription, which covers addresses and the purchases since January 2026.
 func subscribed(c *grant.Content) {
 	c.Actions = []grant.Action{grant.Read, grant.Append, grant.Subscribe}
 	c.Shapes = []string{"purchase", "address"}
 	c.Since = "2026-01"
 }
 
-// grantee returns the shop's session with the scope "grantee", which reads its receipts and its grant feed.
+// grantee returns the shop's session with the scope "grantee". That scope lets the shop read its receipts and its grant feed.
 func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
@@ -331,7 +331,7 @@ func TestRestoreRewindsGrantFeedOnlyToBackupTime(t *testing.T) {
 			_, _, resets = s.readGrantFeed(next)
 			s.equal("later resets for a cursor "+name, resets, 0)
 
-			// A client that does not send rewind=short gets the whole feed again. Session.News always sends that parameter.
+			// A client that does not send "rewind=short" gets the whole feed again. Session.News always sends that parameter.
 			_, body := s.send(s.grantee(), http.MethodGet, vault.PathNews+"?after="+c.after, "")
 			var page vault.News
 			s.noError(json.Unmarshal([]byte(body), &page))

@@ -25,9 +25,11 @@ import (
 
 // handlers serve the HTTP routes under dcann/. Each parses and authenticates its request, calls one component, and replies.
 //
-// tokens.Service.Authenticate authenticates a request against the client's registry record. Its third argument sets how fresh the
-// proof of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is
-// down. tokens.RecentProof needs a recent proof, and tokens.NewProof always queries the registry.
+// tokens.Service.Authenticate checks a request against the client's registry record. Its third argument sets how fresh the proof
+// of that record must be:
+//   - tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is down.
+//   - tokens.RecentProof needs a recent proof.
+//   - tokens.NewProof always queries the registry.
 type handlers struct {
 	provider *lookups.Provider
 	issuers  *lookups.IssuerSelector
@@ -209,7 +211,7 @@ func (h *handlers) removeCopied(c *call, id string) error {
 		return err
 	}
 
-	const maxBody = vault.MaxCopied * 8 << 10 // a name has up to 1,024 bytes, and a JSON escape takes six bytes for one
+	const maxBody = vault.MaxCopied * 8 << 10 // a name has up to 1,024 bytes, and JSON may escape each byte as six
 	body, err := c.body(wire.TypeJSON, maxBody)
 	if err != nil {
 		return err

@@ -180,8 +180,8 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 	})
 }
 
-// A 0.21.0 wallet sends whatever invitation code it has with its request to create a folder. The gate must reject that request if
-// the invitation carries folders, even if the gate does not require invitations.
+// When a 0.21.0 wallet creates a folder, it sends along any invitation code that it has. If that invitation names existing
+// folders, the gate must reject the request, even if invitations are optional.
 func TestInvitationWithFoldersCannotCreateNewFolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
@@ -228,8 +228,8 @@ func TestInvitationIsRedeemedOnceAcrossTwoGates(t *testing.T) {
 	})
 }
 
-// checkCodeWorksOnce concurrently invites several accounts to one folder, and then lets several passports concurrently redeem the
-// code. Exactly one invitation and one redemption must succeed.
+// checkCodeWorksOnce issues concurrent invitations to one folder for several accounts. Several passports then try to redeem the
+// code at the same time. Exactly one invitation and one redemption must succeed.
 func checkCodeWorksOnce(s *scene, folder string) {
 	var all sync.WaitGroup
 	codes := make(chan string, 8)

@@ -103,7 +103,7 @@ const (
 	withoutReconnect = false
 )
 
-// snapshot returns a function that rolls the store back to its present state.
+// snapshot saves the store's state, and returns a function that rolls the store back to that state.
 func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 	all := func(r storage.Reader) map[string][]byte {
 		rows := map[string][]byte{}
@@ -276,7 +276,7 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s.CreateMissingStores(c)
 		journal := must(os.ReadFile(c.Revocations))
 
-		// The journal is passed twice, but each entry must be counted once. The act function has ended two grants, and made eight
+		// The journal is passed twice, but each entry must be counted once. The call to act() ended two grants, and made eight
 		// other changes.
 		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs,
 			gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(journal), bytes.NewReader(journal)}}))

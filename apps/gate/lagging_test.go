@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A second gate knows the passport and the company only from the shared store. It queries a registry node that has not seen them
-// yet. The gate must not conclude that they no longer exist.
+// A second gate knows the passport and the company only from the shared store. It queries a lagging registry node, which has
+// neither record yet. The gate must not conclude that the records were deleted.
 func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -59,7 +59,7 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 	}
 }
 
-// After a company is sold, a wallet signs a grant for its new epoch, while a gate still has the company's old record in its
+// After a company is sold, a wallet signs a grant for the company's new epoch. The gate still has the company's old record in its
 // cache.
 func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {

@@ -50,7 +50,7 @@ func (c costs) measure(work func()) {
 	c["allocated-KiB"] = append(c["allocated-KiB"], float64(after.TotalAlloc-before.TotalAlloc)/1024)
 }
 
-// reportRatios reports the first case's medians, and the ratio of the second case's medians to them.
+// reportRatios reports each median of the first case, and the ratio of the second case's median to the first's.
 func reportRatios(b *testing.B, cases [2]costs) {
 	median := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 	for unit, base := range cases[0] {

@@ -47,8 +47,8 @@ func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) 
 	return r.Reader.Scan(prefix, after, fn)
 }
 
-// inPacedPass reports whether the caller is a background scan, such as the monthly metering. Such scans begin at an arbitrary
-// time after startup and do not delay it, so the tests do not count them.
+// inPacedPass reports whether the caller is a background scan, such as the monthly metering. The tests do not count such scans,
+// which begin at an arbitrary time and do not delay startup.
 func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal/storewalk.")) }
 
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.

@@ -70,8 +70,8 @@ var removals = map[string]func(*scene) error{
 	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.Customers().Erase(s.Context(), s.alice.ID)) },
 }
 
-// whereabouts lists what Alice may have done before her folder is removed. Each entry has the error reason that the shop must
-// then get when it uses her grant.
+// whereabouts lists what Alice may have done before her folder is removed. Each entry has the error reason that the shop must get
+// when using her grant after the removal.
 var whereabouts = map[string]struct {
 	act  func(*scene)
 	want grant.Reason

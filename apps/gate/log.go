@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// PassportAlias returns the hash that replaces a passport ID in the server log and the revocation journal. They must not contain
+// PassportAlias returns the hash that replaces a passport ID in the server log and the revocation journal. Neither may contain
 // the ID itself, because both are kept after a customer is erased.
 func PassportAlias(passport registry.ID) string { return rows.PassportAlias(passport) }
 

@@ -21,8 +21,8 @@ const (
 	PartJournal = rollback.PartJournal
 )
 
-// consentLife is how long Config.AcceptLoss stays valid. An expiry is needed to prevent reuse: the store records each use of the
-// setting, but the store itself may be lost.
+// consentLife is how long Config.AcceptLoss stays valid. The gate records each use of the setting in the store, but the store
+// itself may be lost. The expiry prevents reuse in that case.
 const consentLife = 24 * time.Hour
 
 // usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.
@@ -68,8 +68,8 @@ func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 	return nil
 }
 
-// use records in the store that the consent has been used. If the consent covers a loss of files, later startup checks skip the
-// files written before that loss.
+// use marks the consent as used in the store. If the consent covers a loss of files, later startup checks skip the files written
+// before that loss.
 func (c consent) use(ctx context.Context, s rows.Store) error {
 	if len(c.parts) == 0 {
 		return nil

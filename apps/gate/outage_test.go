@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record). Its
-// fail method sets a transportFault, which then writes the responses for one record.
+// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record). A
+// call of auditedTransport.fail hands the responses for one record to a transportFault.
 type auditedTransport struct {
 	auditor *witness.Cosigner
 	next    http.RoundTripper
@@ -34,8 +34,8 @@ type auditedTransport struct {
 	fault  transportFault
 }
 
-// transportFault writes a faulty response. Its arguments after the writer are the registry's current bundle, without a
-// cosignature, and the most recent cosigned bundle.
+// transportFault writes a faulty response. "present" is the registry's current bundle, without a cosignature, and "last" is the
+// most recent cosigned bundle.
 type transportFault func(w http.ResponseWriter, present, last []byte)
 
 func (a *auditedTransport) fail(record registry.ID, fault transportFault) {

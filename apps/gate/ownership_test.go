@@ -200,7 +200,7 @@ func TestRestoredGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
 	})
 }
 
-// If the original starts again after its copy was promoted, it deletes nothing, and both gates warn until one stops.
+// If the original gate starts again after its copy was promoted, the original deletes nothing. Both gates warn until one stops.
 func TestBothGatesWarnIfOriginalRestartsAfterPromotion(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)

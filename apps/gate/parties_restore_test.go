@@ -15,9 +15,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// afterRegistryRestore runs a test in which the registry, not the gate, is restored and loses a change that the gate has seen.
-// The test is given a backUp function, which backs the registry up and returns a function that restores the registry. The test
-// runs twice. After the restore, requests go to the same gate in one run, and to a new gate on the same store in the other.
+// afterRegistryRestore runs a test in which the registry is restored, and loses a change that the gate has seen. The gate is not
+// restored. The test calls backUp to back up the registry, and gets a function that restores the backup.
+//
+// The test runs twice. After the restore, requests go to the same gate in one run, and to a new gate on the same store in the
+// other.
 func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (restore func()))) {
 	t.Parallel()
 	for _, name := range []string{"same gate", "sibling"} {
@@ -54,7 +56,8 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 		withPhone := *s.alice.Clone()
 		restore := backUp()
 
-		// The phone is stolen, and Alice removes its keys. The gate sees the removal, but the restore then loses it.
+		// The phone is stolen, and Alice removes its keys. The gate sees the removal, which is then lost in the registry's
+		// restore.
 		s.alice.Record.Record = own
 		s.alice.Update()
 		s.noError(s.read(s.holder()))

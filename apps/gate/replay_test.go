@@ -120,7 +120,8 @@ func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 	})
 }
 
-// The missing journal may have recorded an undelete, so the gate postpones the purge to give the holder time to repeat it.
+// The missing journal may have recorded an undelete. The gate therefore postpones the purge, so that the holder has time to
+// undelete the file again.
 func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, withJournal := range []bool{false, true} {

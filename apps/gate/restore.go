@@ -16,8 +16,8 @@ type (
 	RestoreResult  = backup.Result
 )
 
-// The states in which a restore can find a revocation journal: a copy that may lack the last entries, shorter than it was at the
-// backup, or missing.
+// The states in which a restore can find a revocation journal. The journal may be a copy, which can lack the last entries. It may
+// also be shorter than it was at the backup, or be missing.
 const (
 	JournalCopy    = backup.JournalCopy
 	JournalShort   = backup.JournalShort
@@ -40,8 +40,10 @@ func Restore(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs s
 }
 
 // MigrateFromBackup is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the
-// backup. No writes are then lost, so holders get no warning of a loss. journalPath names the gate's revocation journal, which holds
-// the revocations made since the backup. The gate must start on the new stores with that same journal.
+// backup. That way no writes are lost, and holders get no warning of a loss.
+//
+// journalPath names the gate's revocation journal, which holds the revocations made since the backup. The gate must start on the
+// new stores with that same journal.
 //
 // MigrateFromBackup rejects a backup that was made while the gate was writable, that refers to another journal, or that is older
 // than the gate's last write.

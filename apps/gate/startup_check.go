@@ -57,7 +57,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if loss != nil {
 		err = g.consent.check(g.now(), []rollback.MissingData{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
-		g.consent.parts = []string{PartFiles} // assume the consent is for upstream files, whose loss startup cannot detect
+		g.consent.parts = []string{PartFiles} // assume that upstream files were lost: startup checks cannot tell
 	}
 	if err != nil {
 		return err
@@ -80,8 +80,8 @@ type filesLocation struct {
 	Directory string // storage.LocalBlobStore.ID; empty for a bucket or an upstream
 }
 
-// claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because neither gate would
-// find the other's uploads. The lostFiles check cannot detect that mistake until files exist.
+// claimFiles rejects a gate that shares its store with another gate, but has a different files directory. Neither gate would find
+// the other's uploads. The lostFiles check cannot detect that mistake until files exist.
 func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	if _, exclusive := g.config.Rows.(storage.SingleProcessStore); exclusive {
 		return nil
@@ -112,9 +112,9 @@ func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	})
 }
 
-// lostJournal reports a loss if the gate has run before but its journal is missing. Starting a second journal would be unsafe: a
-// restore with the first journal would lack the revocations in the second. The check is skipped on a shared store, where each new
-// gate starts its own journal.
+// lostJournal reports a loss if the gate has run before but its journal is missing. Starting a new journal would be unsafe: a
+// later restore might use only the old journal, and miss the newer revocations. The check is skipped on a shared store, where
+// each new gate starts its own journal.
 func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.MissingData, error) {
 	if _, err := os.Stat(c.Revocations); !c.SoleJournal || !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -129,12 +129,12 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Missing
 	}, checkStoreRow(storeRow, c)
 }
 
-// claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that describes the
-// store. It also returns the gate's last stored URL and key, which may be zero. It writes nothing to a store that it rejects, so
-// that a restore can still fill that store.
+// claimStore checks that the store belongs to this gate, and initialises an empty store. It returns the row that describes the
+// store, and the gate's last saved URL and key, which may be zero. A rejected store is left unchanged, so that it can still be
+// filled from a backup.
 func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.StoreInfo, last rows.Identity, _ error) {
-	// Read the heartbeat before the store. In the other order, a running gate could write a heartbeat in between, and that
-	// heartbeat's stamp would be newer than the transaction's view of the store.
+	// Read the heartbeat before the store. With the opposite order, a running gate could write a heartbeat between the two reads,
+	// and the heartbeat would look newer than the store.
 	lastHeartbeat, err := heartbeatAtStartup(ctx, c)
 	if err != nil {
 		return storeRow, last, err
@@ -309,7 +309,7 @@ func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) er
 	probes := 0
 	return rows.IgnoreStopIteration(rows.EachUndamaged(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
-		if scanned > maxProbes*rows.PageSize { // bound the scan, because an accepted loss may skip every row
+		if scanned > maxProbes*rows.PageSize { // bound the scan: after an accepted loss, every row may be skipped
 			return rows.ErrStopIteration
 		}
 		inSample := probes < maxProbes/2 || scanned%rows.PageSize == 0

@@ -289,8 +289,8 @@ func checkAcceptLossIsScoped(s storeScene) {
 	s.wantStartRefused(withFiles, "Z/journal")
 }
 
-// checkStaleMigrationRefused checks that a backup becomes stale when the gate accepts a later write. The backup can then not be
-// migrated, and a store that was already migrated from it is refused.
+// checkStaleMigrationRefused checks that a backup becomes stale when the gate accepts a later write. Migrating from a stale
+// backup must fail. The gate must also refuse a store that was migrated before the backup became stale.
 func checkStaleMigrationRefused(s storeScene) {
 	migrate := func(backup []byte, c gate.Config) error {
 		s.stop()

@@ -74,7 +74,8 @@ func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Update()
 }
 
-// down returns a step that takes the registry of the given ID offline, and advances the clock by the given duration.
+// down returns a step that takes a registry offline, and advances the clock by the given duration. The registry is the one that
+// hosts the given ID.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
 		s.World.SetLookupFault(id(s), gatetest.RespondUnavailable)
@@ -196,7 +197,7 @@ func TestActionsAreAllowedOnlyInTheRightStates(t *testing.T) {
 				// Enter the state, and try each action.
 				state.enter(s)
 				s.ExpireCaches()
-				if s.Now().Sub(began) > gate.TokenLife { // renew only an expired token, to test the one from before the state changed
+				if s.Now().Sub(began) > gate.TokenLife { // keep the token from before the state change, unless it has expired
 					shop = s.shopSession(g)
 				}
 

@@ -80,8 +80,8 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 	return s
 }
 
-// checkMoveAndErasure ends a second customer's move to another vault. The gate must delete only the files that the wallet lists
-// as copied. The check then erases that customer.
+// checkMoveAndErasure ends a second customer's move to another vault, and then erases that customer. At the end of the move, the
+// gate must delete only the files that the wallet lists as copied.
 func checkMoveAndErasure(s *scene) {
 	ctx := s.Context()
 	bob := s.NewPassport()

@@ -19,13 +19,13 @@ const smallFile = 16 << 10
 
 // transfer is the http.ResponseWriter through which a file or a listing is sent to a client.
 //
-// A company's read must leave a signed receipt, so transfer holds back a successful response until its begin function has stored
-// that receipt. Between chunks it rechecks the access (CheckAccessIfDue), and stops if the grant was revoked. It turns every error
-// status into a Go error, so that the router responds in the gate's own error format.
+// A company's read must leave a signed receipt, so a successful response is held back until transfer.begin has stored that
+// receipt. Between chunks, transfer rechecks the access (CheckAccessIfDue), and stops if the grant was revoked. It turns every
+// error status into a Go error, so that the router responds in the gate's own error format.
 type transfer struct {
 	*call                                // the request, the real ResponseWriter w, and the status and number of bytes sent so far
 	uploads.TransferMonitor              // decides when the next check is due
-	begin                   func() error // runs before a successful response, such as to store a receipt; may be nil
+	begin                   func() error // runs before a successful response, for example to store a receipt; may be nil
 	err                     error        // the first failure; nothing is sent after it
 }
 
@@ -119,7 +119,8 @@ func (t *transfer) result(err error) error {
 		clear(t.Header())
 		t.resetHeader()
 
-		// A 416 may state the file's size (RFC 9110, section 15.5.17), because WriteHeader has already stored a receipt for it.
+		// A 416 may state the file's size (RFC 9110, section 15.5.17), because WriteHeader has already stored a receipt for this
+		// response.
 		if size != nil && errors.Is(err, vault.BadRange) {
 			t.Header()["Content-Range"] = size
 		}

@@ -48,7 +48,7 @@ func TestHarmlessUpstreamQuirksAreTolerated(t *testing.T) {
 	}
 }
 
-// A wallet sends If-Match with the ETag exactly as it received it, even with a proxy's "-gzip" suffix or without quotes.
+// A wallet echoes the ETag that it received in If-Match, even if the ETag has a proxy's "-gzip" suffix or lacks quotes.
 func TestConditionalWriteAcceptsUnquotedOrGzipETag(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		gzipped := func(etag string) string { return strings.TrimSuffix(etag, `"`) + `-gzip"` }

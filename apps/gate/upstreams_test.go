@@ -64,7 +64,7 @@ func checkFileNames(s *scene) {
 		}
 	}
 
-	// If the server is case-insensitive, the upload of notes.txt above was refused. Deleting that name must then not remove
+	// A case-insensitive server has refused the upload of notes.txt above. At such a server, deleting notes.txt must not remove
 	// Notes.txt.
 	if _, both := stored["notes.txt"]; !both {
 		if err := s.holder().Delete(s.Context(), s.path, "names/notes.txt"); err == nil {

@@ -85,7 +85,7 @@ func (a *Client) call(ctx context.Context, path string, form url.Values, into an
 		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s is unavailable: status %d",
 			a.origin, answer.StatusCode)
 	}
-	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // on error, the caller finds required fields missing
+	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // after an error, required fields stay empty, and the caller notices
 	return answer, nil
 }
 

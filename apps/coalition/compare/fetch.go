@@ -22,9 +22,10 @@ type CoalitionClient struct {
 }
 
 // FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the
-// digest in the offer. The coalition argument holds its verified record. The coalition can point its domain at any
-// address, so the transport must block requests to internal hosts. The error's kind is NotFound if the company is not a
-// coalition.
+// digest in the offer. The "coalition" parameter must hold the verified record of id.
+//
+// A coalition can point its domain at any address, so the transport must block requests to internal hosts. The error's kind is
+// NotFound if the company is not a coalition.
 func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, coalition grant.Party, now time.Time) (*CoalitionClient, error) {
 	if coalition.Record == nil || coalition.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)

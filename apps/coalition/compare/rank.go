@@ -53,7 +53,7 @@ func errorOf(cells int) int64 { return int64(math.Ceil(4 * math.Sqrt(float64(cel
 type PercentileRank struct {
 	Percent int `json:"percent"` // assumes that the member is in the middle of their range
 
-	// Low and High bound the rank. They allow for the noise, and for the member being anywhere in their range.
+	// Low and High bound the rank. They allow for the noise, and for any position of the member within their range.
 	Low  int `json:"low"`
 	High int `json:"high"`
 }

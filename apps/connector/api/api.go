@@ -30,8 +30,8 @@ type Config struct {
 	Store *customers.Store
 	Rows  storage.Rows // the storage that Store also uses; holds idempotency keys
 
-	// Company verifies identity links, and Resolver verifies the provider before an append. Neither accepts a stale proof,
-	// although Store does.
+	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike Store, they never accept a
+	// stale proof.
 	Company  *company.Company
 	Resolver *resolver.Resolver
 

@@ -17,7 +17,7 @@ import (
 // earlier grant that covers the request, even a grant that was given for another application.
 type entitlement struct {
 	*customers.Permission
-	scopes []grant.Ask // each narrowed to the grant; merging them would mix their actions and shapes
+	scopes []grant.Ask // each limited to what the grant allows; kept apart so that their actions and shapes do not mix
 }
 
 func (c *call) entitlementOf(p *customers.Permission) entitlement {
@@ -77,9 +77,11 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// entitlements returns one entitlement for each grant that has a scope satisfying the need, or an error if there is no such
-// grant. Each entitlement holds only the scopes that satisfy the need. Active grants sort first, then those that cover the most
-// months, then the newest. Ended grants are omitted, but if all have ended, the newest is returned.
+// entitlements returns an entitlement for each grant with at least one scope that satisfies the need. Each entitlement holds only
+// those scopes. If no grant matches, entitlements returns an error.
+//
+// Active grants come first. Within each state, grants are sorted by most months covered, and then newest first. Ended grants are
+// omitted, but if all matching grants have ended, the result is the newest one.
 func (c *call) entitlements(customer *customers.Customer, what string, met need) (found []entitlement, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {
@@ -112,9 +114,9 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// access opens vault sessions for the entitlements that satisfy the need. It returns at least one entitlement, and no more than
-// the limit. It skips a grant that the vault rejects permanently. An outage makes it fail, because skipping that grant would
-// leave the response silently incomplete.
+// access opens vault sessions for the entitlements that satisfy the need. On success, it returns between one and limit
+// entitlements. It skips a grant that the vault rejects permanently. If a vault has an outage, access fails, because skipping the
+// grant would leave the response silently incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
 	if err != nil {

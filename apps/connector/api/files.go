@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The constant "all" is the limit that makes call.access return every usable grant.
+// all is passed to call.access as the limit, to get every usable grant.
 const all = -1
 
 // strand combines a strand, the grant under which it is accessed, and the scopes that cover it.
@@ -245,7 +245,7 @@ func appendFile(c *call) error {
 	})
 }
 
-// appendOnce appends the attempt's body, unless an earlier attempt already stored it and its response was lost.
+// appendOnce appends the attempt's body, unless an earlier attempt stored the body but lost the gate's response.
 func (s strand) appendOnce(ctx context.Context, c *call, t *attempt, u vault.Upload) (name string, _ error) {
 	if t.Sent {
 		unknown := grant.Errorf(OutcomeUnknown, "an earlier attempt may have stored the file, "+

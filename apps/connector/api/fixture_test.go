@@ -103,7 +103,7 @@ func template(path string) string {
 	return prefix + "{did}" + collection + suffix + placeholders[collection]
 }
 
-// start starts a new connector on the same store. It shares no memory with the earlier connectors.
+// start starts a new connector on the same store. The new connector shares no memory with the earlier ones.
 func (s *fixture) start() {
 	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: s.Transport})
 	s.Cleanup(s.company.Close)

@@ -62,8 +62,8 @@ var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge,
 // sent sets t.Sent, unless err shows that the gate stored nothing.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
 
-// once runs an append at most once per idempotency key, and writes the response. If a response is already stored, it is replayed.
-// If not, the given function is called, and keeps running even if the application disconnects.
+// once runs an append at most once per idempotency key, and writes the response. If the key already has a stored response, once
+// replays that response. Otherwise it calls the given function, which keeps running even if the application disconnects.
 func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {
@@ -143,8 +143,8 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	return storage.PutJSON(tx, rowKeys+t.id, t.keyRow)
 }
 
-// settle ends the lease, and saves the attempt's result. If the vault stored nothing, it deletes the idempotency key so that it
-// can be reused.
+// settle ends the lease, and saves the attempt's result. If the vault stored nothing, settle deletes the idempotency key, so that
+// the application can reuse it.
 func (t *attempt) settle(tx storage.Tx) error {
 	if err := tx.Lock(rowKeys); err != nil {
 		return err

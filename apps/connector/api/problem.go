@@ -104,7 +104,7 @@ func (p ProblemDetails) text() []byte {
 	return text
 }
 
-// refuse sends an error response, and logs the call. If the response has already started, it aborts the connection, so that
+// refuse sends an error response, and logs the call. If the response has already started, refuse aborts the connection, so that
 // the client cannot mistake a partial response for a complete one.
 func (c *call) refuse(err error) {
 	if c.begun {

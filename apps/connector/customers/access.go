@@ -42,8 +42,8 @@ func (s *Store) VaultAccess(ctx context.Context, application string, passport re
 	}
 }
 
-// connect renews the token of the given vault session, or opens a new session if it is nil. It updates the permission from the
-// vault's response.
+// connect renews the token of the vault session a. If a is nil, connect opens a new session. It then updates the permission from
+// the vault's response.
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
 	if a == nil {
@@ -88,8 +88,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	return s.applyVaultResponse(ctx, p, a, refusal)
 }
 
-// applyVaultResponse updates a permission from the vault's response. It returns the refusal argument, or the store's error if the
-// update fails.
+// applyVaultResponse updates a permission from the vault's response. It returns the store's error if the update fails, and
+// otherwise returns refusal unchanged.
 func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {
@@ -119,7 +119,7 @@ func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *compan
 }
 
 // endIfVoided revokes a permission if the company's own verified record shows that the company was sold or lost its
-// accreditation. A vault's claim that either has happened is not trusted.
+// accreditation. A vault's word is not enough.
 func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool, _ error) {
 	why := s.company.Voided(ctx, held.stored())
 	if why == "" {
@@ -140,8 +140,8 @@ func IsOutage(err error) bool {
 	return why == "" || why == vault.TooLarge || vault.Temporary(err)
 }
 
-// EndPermission ends a permission for an application. It also ends the grant at the vault, unless another application uses it. If
-// the vault does not respond, a job retries. EndPermission is idempotent. The error may be ErrNotFound.
+// EndPermission ends a permission for an application. It also ends the grant at the vault, unless another application uses the
+// same grant. If the vault does not respond, a job retries. EndPermission is idempotent. The error may be ErrNotFound.
 func (s *Store) EndPermission(ctx context.Context, application string, passport registry.ID, permissionID string) error {
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
 		switch p := c.Permission(permissionID); {
@@ -202,7 +202,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	for ref, g := range released { // try here first: the GiveUpGrant job lacks the passport ID, so it cannot follow a successor
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
-			_ = s.JobQueue().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
+			_ = s.JobQueue().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // at worst, the job ends the grant again
 		}
 	}
 	return nil

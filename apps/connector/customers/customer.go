@@ -111,7 +111,8 @@ type Permission struct {
 	Content grant.Content    `json:"content"`         // the grant's content, without Links
 	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of identity link in the grant; Access.Grant has their claims
 
-	// Text is the signed grant. A vault that has lost the grant can report a revocation only if the connector sends it this text.
+	// Text is the signed grant. If a vault has lost the grant, the connector must send this text to learn about a revocation.
+	//
 	// Text is empty if the grant contains identity links, because the store must not hold their claims. It is also empty in rows
 	// from before 0.20.0.
 	Text string `json:"text,omitzero"`
@@ -120,8 +121,8 @@ type Permission struct {
 	Ended   time.Time `json:"ended,omitzero"`
 	Closed  time.Time `json:"closed,omitzero"` // when the registry proved an erasure or a final deactivation
 
-	// Inactive is the time at which the registry proved that the passport was absent, or had a deactivation that was not yet
-	// final.
+	// Inactive is when the registry proved that the passport was absent or deactivated. It covers only deactivations that were
+	// not yet final.
 	Inactive time.Time `json:"inactive,omitzero"`
 
 	Warned  bool      `json:"warned,omitzero"`  // EventExpiring was raised for the current grant
@@ -132,8 +133,9 @@ type Permission struct {
 // Expires returns the expiry time of the current grant.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DataDeletionDeadline returns the deadline for deleting the data read under a permission: the time at which the permission or the passport
-// ended, whichever was earlier, plus any promised retention period. It returns the zero time if neither has ended.
+// DataDeletionDeadline returns the deadline for deleting the data that was read under a permission. The clock starts when either
+// the permission or the passport ends, and runs for the promised retention period, if any. If neither has ended, the result is
+// the zero time.
 func (p *Permission) DataDeletionDeadline() time.Time {
 	end := p.Closed
 	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {
@@ -196,11 +198,11 @@ type GrantRef struct {
 }
 
 // precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The grants in between may
-// be unknown, but all grants in a succession share one nonce. After a move from a dead vault, g may even name a grant older than
-// the current one as its predecessor.
+// be unknown, but all grants in a succession share one nonce. After a move from a dead vault, g.Replaces may even be older than
+// the current grant.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
-	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // a successor issued after the expiry cannot revive it
+	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // a successor issued after the expiry is too late
 		return false
 	}
 	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && p.resembles(g)

@@ -13,8 +13,8 @@ import (
 // OutboundTargets lists the servers that a connector would call if it were started on a store.
 type OutboundTargets struct {
 	Webhooks map[string]int // for each application that had a webhook, the number of pending events
-	Vaults   []registry.ID  // the providers whose grant feeds it would read
-	GiveUps  int            // number of given-up grants that it would end at those vaults
+	Vaults   []registry.ID  // the providers whose grant feeds would be read
+	GiveUps  int            // number of given-up grants that would be ended at those vaults
 }
 
 // ListOutboundTargets returns the servers that a connector would call if it were started on the given store.

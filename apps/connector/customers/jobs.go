@@ -27,7 +27,7 @@ const (
 	ResetVault     JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
 	InspectGrant   JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
 	GiveUpGrant    JobKind = "give-up-grant"  // ends a grant that no permission uses any more
-	EndGrant       JobKind = "end-grant"      // revokes a permission whose successor grant was revoked, unless its own grant still works
+	EndGrant       JobKind = "end-grant"      // revokes a permission if the successor was revoked and the stored grant no longer works
 )
 
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can remain after RemoveCustomer.
@@ -49,9 +49,9 @@ type Job struct {
 // localLane is the lane for jobs that contact no server.
 const localLane = "local"
 
-// Bulk work on all customers runs in separate lanes, so that it never delays incoming changes. Such a lane's name is one of these
-// prefixes followed by the provider or country. Scans do not share a lane with rechecks, because each page of a scan would then
-// wait for all overdue rechecks.
+// Bulk work on all customers runs in separate lanes, so that it never delays incoming changes. The name of such a lane is one of
+// these prefixes, followed by the provider or country. Scans and rechecks have different lanes. In a shared lane, each page of a
+// scan would wait for all overdue rechecks.
 const (
 	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
 	recheckLanes = "recheck:" // the repeated checks of suspended permissions
@@ -230,7 +230,7 @@ func (q JobQueue) checkGrant(ctx context.Context, j Job) error {
 		return err
 	}
 
-	if voided, err := q.store.endIfVoided(ctx, held); voided { // checked first, so it works while the vault is down
+	if voided, err := q.store.endIfVoided(ctx, held); voided { // needs no vault, so check it first
 		return err
 	}
 	if held.Overdue {
@@ -258,9 +258,9 @@ const (
 	endGrantRetries = 36
 )
 
-// endGrant handles a report from another vault that the holder revoked the grant's successor. The reporting vault must not be
-// able to end a working grant, so endGrant first queries the grant's own vault. If that query fails, and it is unclear whether
-// the vault is gone for good, endGrant returns the error so that the job is retried.
+// endGrant runs when another vault reports that the holder revoked the grant's successor. That vault must not be able to end a
+// working grant, so endGrant first queries the grant's own vault. If the query fails, but the grant's vault may still come back,
+// endGrant returns the error so that the job is retried.
 func (q JobQueue) endGrant(ctx context.Context, j Job) error {
 	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
@@ -386,8 +386,9 @@ type PassportStatus struct {
 }
 
 // ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the
-// passport has ended. The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after
-// that time may use a key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
+// passport has ended. The status must come from a proof that was requested at or after proofRequestedAt.
+//
+// A sign-in after proofRequestedAt may use a key that is newer than the proof. Such a sign-in is kept, and another job checks it.
 func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, status PassportStatus, proofRequestedAt time.Time) error {
 	gone := func(s SignIn) bool { return !status.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {

@@ -81,8 +81,8 @@ func (s *Store) RunAsLeader(ctx context.Context, leaseName string, work func(con
 	}
 }
 
-// hold runs the work function until a lease renewal fails. It cancels the function at least a third of leaseTime before the lease
-// expires.
+// hold runs the work function until a lease renewal fails. It then cancels the function's context, while at least a third of
+// leaseTime is left on the lease.
 func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var worker sync.WaitGroup

@@ -68,8 +68,8 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// The grant may have been revoked since the caller verified it. The connector would have ignored that revocation's
-			// receipt, because no permission used the grant yet. Check the grant again to catch this case.
+			// Check the grant again, because it may have been revoked since the caller verified it. The connector would have
+			// ignored the receipt for that revocation, because no permission used the grant yet.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -189,8 +189,8 @@ func (c *account) applyDeadlines() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	// If the key is new, check it again shortly. The event stream may already have reported the key's removal, while the login
-	// still accepted the key because proofs show a change only once it is published.
+	// Check a new key again shortly. A login accepts a removed key until the registry publishes the removal. The event stream may
+	// have reported the removal before this sign-in was stored.
 	if !c.IsSignedInWith(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
@@ -248,8 +248,8 @@ func (c *account) storeSuccessor(g *grant.Grant) bool {
 	return p != nil
 }
 
-// applyWorkingGrant updates p after a vault has issued a token for the verified grant g. It adopts g if g is a successor, or
-// resumes p if it was suspended.
+// applyWorkingGrant updates p after a vault has issued a token for the verified grant g. If g is a successor, it becomes p's
+// current grant. If g is already the current grant, a suspended p resumes, unless the registry has proved the passport inactive.
 func (c *account) applyWorkingGrant(p *Permission, g *grant.Grant) {
 	if p.Grant == g.Name && !p.State.Ended() && p.lacksText() {
 		p.keepText(g)
@@ -305,9 +305,10 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 	}
 }
 
-// applyPassport applies the passport's status, from a proof that was requested at or after the given time. If the passport is not
-// active, each live permission is suspended. A permission gets a deletion deadline only once the passport has ended permanently.
-// If the passport is active again, the permission resumes, and a job checks its grant at the vault.
+// applyPassport applies the passport's status. The status must come from a proof that was requested at or after the given time.
+//
+// If the passport is not active, each live permission is suspended. A permission gets a deletion deadline only once the passport
+// has ended permanently. If the passport is active again, the permission resumes, and a job checks its grant at the vault.
 func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {

@@ -133,8 +133,8 @@ func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 	h.expectEvents("club", "granted")
 }
 
-// The shop gives up a permission that has an offer and the subscribing scope "news". A later login for "purchases" alone must
-// restore neither the offer nor that scope, so a data change raises no event.
+// The shop gives up a permission that has an offer and the scope "news", which subscribes to changes. A later login requests only
+// "purchases". That login must not restore the offer or "news", so a data change must raise no event.
 func TestLoginDoesNotRestoreUnrequestedScopes(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()

@@ -52,8 +52,8 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 	return nil
 }
 
-// pruneBatch prunes one batch, starting at the stored position. It stores and returns the next position, which is empty at
-// the end.
+// pruneBatch prunes one batch, starting at the stored position. It stores and returns the next position, which is empty after the
+// last batch.
 func (t *tx) pruneBatch(application string) (next string, skipped int) {
 	a, _ := t.application(application)
 	var after, removed string

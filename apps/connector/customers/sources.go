@@ -183,8 +183,8 @@ func (t *tx) receipt(ref GrantRef, r *grant.Receipt) {
 	}
 }
 
-// successorRevoked schedules an EndGrant job for each permission whose successor grant was revoked before the connector fetched
-// it. After a move from a dead vault, the successor's predecessor may be older than the permission's current grant.
+// successorRevoked schedules an EndGrant job for each permission whose successor grant was revoked before the connector could
+// fetch the successor. After a move from a dead vault, o.Replaces may be older than the permission's current grant.
 func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
 		return
@@ -219,9 +219,9 @@ func (s FeedStore) FollowEventStream(ctx context.Context, country registry.Count
 	})
 }
 
-// UnfollowEventStream deletes a cursor that a restored registry rejects. It then schedules a scan of all customers, and that scan
-// makes the connector follow the stream again. The scan shares a lane with the checks that it schedules, so it adds them no
-// faster than the registry can serve them.
+// UnfollowEventStream deletes a cursor that a restored registry rejects. It then schedules a scan of all customers, which makes
+// the connector follow the stream again. The scan waits in the same lane as the checks that it schedules, so checks are added no
+// faster than the registry serves them.
 func (s FeedStore) UnfollowEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))
@@ -235,8 +235,8 @@ func (s FeedStore) IsAboutCustomer(ctx context.Context, e wire.Event) (isCustome
 	return isCustomer, err
 }
 
-// ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it schedules an immediate check of
-// the sign-ins, and a check of the grants once the gates have seen the change.
+// ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it also schedules two checks. The
+// sign-ins are checked immediately, and the grants are checked once the gates have seen the change.
 func (s FeedStore) ApplyRegistryEvent(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Put(eventStreams+string(country), e.Cursor)

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Behaviour that needs a vault or a registry is tested in package updates.
+// Behaviour that needs a vault or a registry is tested in the "updates" package.
 
 func newRows(t *testing.T) storage.Rows {
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Anyone can start a login and then have it invalidated (see burn), which writes a row. These rate limits (per second, and burst
-// size) restrict the invalidations caused by wallet responses that no passport has signed. They keep the number of such rows
-// below about 16,000 per connector.
+// These rate limits (per second, and burst size) apply when a wallet response that no passport has signed invalidates a login
+// (see Provider.burn). Anyone can send such a response, and each invalidation writes a row. The limits keep those rows below
+// about 16,000 per connector.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400
@@ -95,8 +95,8 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	// The lookup must see a key that was just added, like the lookup for a normal sign-in. If the registry is late in publishing
-	// a change, the previous keys are used.
+	// As for a normal sign-in, the lookup must see a key that was just added. If the registry is late in publishing a change, the
+	// lookup returns the previous keys.
 	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
 	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {

@@ -208,8 +208,8 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	return nil
 }
 
-// request builds and signs the request to the wallet. The request is too large to keep in a cookie, so it is built again when the
-// wallet's response is checked.
+// request builds and signs the request to the wallet. The request is too large to keep in a cookie, so the provider builds it
+// again to check the wallet's response.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
 	ask, err := p.config.Scopes.BuildGrantRequest(l.Scopes, time.Unix(l.Began, 0))
 	if err != nil {
@@ -281,7 +281,7 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	return p.toWallet(w, r, keys, l, wallet, "")
 }
 
-// toWallet redirects the browser to the wallet with the signed request, and appends the hint argument to the link.
+// toWallet redirects the browser to the wallet with the signed request. The value of "hint" is appended to the link.
 func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, wallet, hint string) error {
 	state, err := keys.encrypt(asState, l.ID)
 	if err != nil {

@@ -34,7 +34,7 @@ func (p *Provider) redirectWithError(w http.ResponseWriter, r *http.Request, l *
 	return p.redirectToApplication(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
 }
 
-// failure counts and logs an outage. If the error has a reason, it logs only the reason, because the message may
+// failure counts and logs an outage. If the error has a reason, only the reason is logged, because the error's message may
 // identify the holder.
 func (p *Provider) failure(ctx context.Context, err error) {
 	p.failed.Add(1)

@@ -74,7 +74,7 @@ func (p *Provider) currentRecord(ctx context.Context, a *accessClaims, shape str
 }
 
 // addClaims copies a record's fields to the claims. It copies only the fields that belong to the record's shape, because the
-// holder writes the record and could add "sub" or "email_verified" to it.
+// holder writes the record and could add a field such as "sub" or "email_verified".
 func addClaims(claims map[string]any, shape string, record []byte) {
 	var name struct {
 		Name   string `json:"name"`

@@ -117,8 +117,8 @@ func TestClientSecretInURLIsRefused(t *testing.T) {
 		"code_verifier": {verifier},
 	}), 400, "invalid_request")
 
-	// The fixture's secret ends in "shop". URL escaping does not change that word, so a search for it finds the secret whether it
-	// is escaped or not.
+	// The fixture's secret ends in "shop". URL escaping leaves that word unchanged, so this search finds both the plain and the
+	// escaped secret.
 	if log := s.log.String(); !strings.Contains(log, "change the secret") || strings.Contains(log, "shop") {
 		t.Errorf("got the log %q, want a warning without \"shop\", the last word of the secret", log)
 	}

@@ -12,8 +12,8 @@ const (
 	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the encrypted login
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked is present if the last login succeeded. Each login deletes the cookie when it starts. If that login is then
-	// declined, or the wallet is gone, the cookie stays absent, and the next login lets the holder choose a wallet again.
+	// cookieWorked is present if the last login succeeded. Each login starts by deleting this cookie. If the holder then
+	// declines, or the wallet is gone, the next login shows the choice of wallets again.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour
@@ -67,8 +67,8 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. Among the cookies to
-// delete, it starts with the largest, because the response header may not have room for every deletion.
+// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, addLogin deletes the oldest ones. The response
+// header may not have room for every deletion, so the largest of those cookies are deleted first.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, encrypted string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })

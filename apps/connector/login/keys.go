@@ -208,7 +208,7 @@ func (s *keySet) sign(typ jose.ContentType, claims any) (string, error) {
 	return oidccrypto.Sign(claims, signer)
 }
 
-// verify returns the payload of a JWT that the sign method created with the same typ. It returns nil for any other token.
+// verify returns the payload of a JWT that keySet.sign created with the same "typ" header. It returns nil for any other token.
 func (s *keySet) verify(typ, token string) []byte {
 	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.RS256})
 	if err != nil || signed.Signatures[0].Protected.ExtraHeaders[jose.HeaderType] != typ {

@@ -53,7 +53,7 @@ func languageOf(r *http.Request) string {
 // pageError is an error that is shown to the user on a page, because it cannot be returned to an application.
 type pageError struct {
 	status int
-	text   string // a key of texts
+	text   string // a key in the "texts" map
 	detail string // in English, for the operator
 }
 
@@ -87,9 +87,11 @@ type choice struct {
 	Last bool
 }
 
-// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. It returns false for clients other
-// than browsers, which send no Sec-Fetch-Dest. An iframe counts as background unless its request has prompt=none. Such a request
-// is harmless, because it always fails without starting a login.
+// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. Other clients send no Sec-Fetch-Dest,
+// and for them it returns false.
+//
+// An iframe counts as background, unless its request has prompt=none. A request with prompt=none is harmless, because it always
+// fails without starting a login.
 func inBackground(r *http.Request) bool {
 	mode := r.Header.Get("Sec-Fetch-Mode")
 	switch dest := r.Header.Get("Sec-Fetch-Dest"); {
@@ -155,7 +157,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 	}), maxForm)
 }
 
-// showWallets shows the wallet chooser, with the last used wallet first. The last argument is a rejected address, or nil.
+// showWallets shows the wallet chooser, with the last used wallet first. "refused" is a wallet address that was rejected, or nil.
 func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login, refused *string) error {
 	p.refreshIdentity(r.Context())
 	v := view{Language: l.Language, Action: p.issuer.Path + pathWallet, Login: l.ID, Typed: refused}

@@ -79,7 +79,7 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 	return was, err
 }
 
-// end sets the outcome of a login that has none yet, and reports whether it did.
+// end sets a login's outcome if the login has none yet. It reports whether it set the outcome.
 func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) {
 	was, err := o.change(ctx, id, func(is outcome) outcome {
 		if is == open {

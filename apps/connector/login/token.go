@@ -28,8 +28,8 @@ type server struct {
 	p *Provider
 }
 
-// client is an authenticated application. The embedded op.Client is nil, because on these routes zitadel/oidc calls only GetID
-// and GrantTypes.
+// client is an authenticated application. The embedded op.Client is nil. That is safe, because zitadel/oidc calls only GetID and
+// GrantTypes on these routes.
 type client struct {
 	op.Client
 	id string

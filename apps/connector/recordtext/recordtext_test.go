@@ -18,7 +18,7 @@ const hostileRecord = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name"
 
 var hostileFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Source: "amazon", Records: [][]byte{[]byte(hostileRecord)}}
 
-// The record goes under "record", so its own members "source" and "signer" cannot pass for the line's metadata.
+// The record is nested under "record", so its own members "source" and "signer" cannot be mistaken for the line's metadata.
 func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	var out strings.Builder
 	if err := NewNDJSONWriter(&out)(hostileFile); err != nil {

@@ -28,8 +28,8 @@ var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in Bench
 // BenchmarkRevocation measures the latency from a holder's revocation request to the application's webhook, at 20 revocations a
 // second across ten real gates. It then counts the requests that the gates receive while the connector is idle.
 //
-// The b.N customers who revoke are real. The other customers exist only in the connector's store, not at any gate or registry.
-// The run without them is the baseline.
+// The b.N customers who revoke are real. The other customers are fake: they exist only in the connector's store, not at any gate
+// or registry. The run without fake customers is the baseline.
 func BenchmarkRevocation(b *testing.B) {
 	for _, n := range []int{0, testkit.BenchmarkProblemSize(*nOthers, 100)} {
 		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
@@ -91,8 +91,8 @@ func revocations(b *testing.B, others int) {
 	b.ReportMetric(s.idleRequestRate(vaults), "requests/vault/interval")
 }
 
-// addFakeCustomers stores n customers, each with one grant and one event. It then deletes their check jobs, which would query
-// gates and registries about them.
+// addFakeCustomers stores n customers, each with one grant and one event. It then deletes the jobs that would check these
+// customers at gates and registries.
 func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 	store := rogue.Must(customers.Open(s.Context(), s.rows, nil, customers.Options{
 		Company:      s.shop.ID,

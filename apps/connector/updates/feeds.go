@@ -102,8 +102,8 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	})
 }
 
-// checkPassport ends a customer's sign-ins whose keys have been removed from the passport's record. It also ensures that the
-// connector follows the event stream of the passport's country.
+// checkPassport ends each sign-in whose key has been removed from the customer's passport. It also ensures that the connector
+// follows the event stream of the passport's country.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	passport, err := c.Store.JobQueue().PassportOf(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
@@ -170,5 +170,5 @@ func holderOf(result *resolver.Result, err error) customers.PassportStatus {
 	return holder
 }
 
-// errUnsealed means that a registry has reported an event that its proofs do not include yet.
+// errUnsealed means that a registry has reported an event, but the registry's proofs do not include the event yet.
 var errUnsealed = grant.Errorf("unsealed", "the proof is older than the event")

@@ -32,7 +32,7 @@ func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 }
 
 // The fixture's grants let the company keep data for 30 days. That period starts when the registry announces the passport's
-// deactivation, even while the vault is down. The expectEvents helper takes all of a customer's events so far.
+// deactivation, even while the vault is down. Each call of expectEvents lists all of a customer's events so far.
 func TestFinalDeactivationSetsDeletionDeadline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -19,8 +19,8 @@ import (
 
 const day = 24 * time.Hour
 
-// The fixture's grants last 90 days, and let the company keep data for 30 days after they end. The expectEvents helper takes all
-// of a customer's events so far, and returns the data of the last one.
+// The fixture's grants last 90 days, and let the company keep data for 30 days after a grant ends. Each call of expectEvents
+// lists all of a customer's events so far, and returns the data of the last event.
 func TestRevocationEndsAccessAndSetsDeletionDeadline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

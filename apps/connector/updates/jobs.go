@@ -19,7 +19,7 @@ const (
 	jobTime   = time.Minute
 
 	// routinePerSecond is the combined rate limit of all scan and recheck jobs, regardless of the number of vaults. It is a tenth
-	// of the default per-address limit of a registry or a gate.
+	// of the rate that a registry or a gate allows one address by default.
 	routinePerSecond = 100
 
 	// busyPause is how long scans and rechecks pause after a busy hardware security module has rejected a job. The pause leaves
@@ -162,8 +162,8 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	return r.config.Store.JobQueue().Do(ctx, j)
 }
 
-// inspect fetches a grant, and stores it if it replaces a known grant or accepts an offer. It ignores other grants: a grant that
-// comes from a login is stored by the login itself.
+// inspect fetches a grant, and saves it if the grant replaces a known grant or accepts an offer. It ignores other grants, because
+// a login saves its own grant.
 func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
 	queue := r.config.Store.JobQueue()
 	if held, err := queue.IsGrantInUse(ctx, ref); held || err != nil {

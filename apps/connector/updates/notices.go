@@ -22,8 +22,8 @@ type notices struct {
 	vaults *vaults
 	counts *counts
 
-	// A notice about an unknown provider costs a registry lookup, so these are rate-limited. The limit
-	// per sender keeps one sender from using up the total.
+	// A notice about an unknown provider costs a registry lookup, so such notices are rate-limited. The limit per sender keeps
+	// one sender from using up the total.
 	bySender *limit.RateLimiter
 	total    *limit.TokenBuckets[struct{}]
 }
@@ -74,7 +74,7 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	return status, wait
 }
 
-// meet stores a provider if it is accredited, which starts a reader for its grant feed. It ignores other providers.
+// meet stores a provider if it is accredited, and ignores it otherwise. Storing a provider starts a reader for its grant feed.
 func (n *notices) meet(ctx context.Context, provider registry.ID) error {
 	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	switch {

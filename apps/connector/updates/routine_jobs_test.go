@@ -107,8 +107,8 @@ func (s *fixture) restartAfter(d time.Duration, rows storage.Rows) {
 	s.connector = s.startOn(rows)
 }
 
-// pauseAll creates n customers, and restores their vault without its revocation journal, which pauses their grants. It returns
-// when the connector has suspended all of them.
+// pauseAll creates n customers, and restores their vault without its revocation journal. Such a restore pauses all grants.
+// pauseAll returns when the connector has suspended all n permissions.
 func (s *fixture) pauseAll(n int) (all []*holder) {
 	for range n {
 		all = append(all, s.newCustomer(s.vault))

@@ -14,9 +14,9 @@ import (
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
 	workers    = 32 // first attempts and retries each have this many
-	minRetries = 4  // floor of the retry concurrency, which doubles on success and halves on failure
+	minRetries = 4  // minimum of concurrent retries; the limit doubles on success and halves on failure
 
-	maxWait    = 5 * time.Minute        // the backoff between an event's retries grows from one second up to this
+	maxWait    = 5 * time.Minute        // the longest backoff between an event's retries; the shortest is one second
 	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded
 	minOutage  = time.Minute            // how long all attempts must fail to count as an outage
 )
@@ -38,7 +38,7 @@ type customerBacklog struct {
 	ids        []string
 	revocation string    // the ID of the last revocation in ids, if any
 	failures   int       // failed attempts for the first event
-	failed     time.Time // the time of the first failed attempt for that event
+	failed     time.Time // when the first event first failed
 	timer      *time.Timer
 	deferred   bool          // the timer was set by Retry-After
 	element    *list.Element // the element in a ready list, or nil

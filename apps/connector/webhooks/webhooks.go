@@ -39,8 +39,8 @@ const (
 )
 
 type Config struct {
-	// Transport is used for requests to the applications. The default allows private addresses, because the operator configures
-	// the webhook URLs.
+	// Transport is used for requests to the applications. The default transport allows private addresses, because the operator
+	// configures the webhook URLs.
 	Transport http.RoundTripper
 
 	Log *slog.Logger // default: none
@@ -149,7 +149,7 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	store.WatchForWork(ctx, func() {
 		for {
 			some, err := e.outbox.PendingEventsAfter(ctx, after)
-			if err != nil || len(some) == 0 { // package updates logs store errors
+			if err != nil || len(some) == 0 { // the "updates" package logs store errors
 				return
 			}
 			q.add(some)

@@ -46,6 +46,6 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	return nil
 }
 
-// remove deletes the file. A gate that cannot update the file must remove it, because the file may have been copied from another
-// gate along with the journal.
+// remove deletes the file. If a gate cannot update the file, it must delete the file. The old content may describe another gate,
+// if the file was copied along with that gate's journal.
 func (f originFile) remove() { _ = os.Remove(string(f)) }

@@ -72,7 +72,7 @@ type Invitation struct {
 	Until time.Time `json:"until"`
 	ID    string    `json:"id"`
 
-	Refusal string `json:"refusal,omitzero"` // only from PathInviteList, which also omits Code for an existing invitation
+	Refusal string `json:"refusal,omitzero"` // set only by PathInviteList; that call omits Code for an existing invitation
 }
 
 // AddFolderResponse is the response to PathAddFolder.

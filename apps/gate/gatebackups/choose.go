@@ -20,11 +20,11 @@ type journals struct {
 	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
 	changeFiles []changeFile
-	skipped     []string  // paths of the last change files of old branches that the restore cannot decrypt
+	skipped     []string  // for each old branch that cannot be decrypted, the path of its last change file
 	backupTime  time.Time // zero if the backup's name has no date
 }
 
-// isLive reports whether one of the files in js.Live contains the journal up to the point where change file p ends.
+// isLive reports whether a file in js.Live contains p's journal, at least up to the end of change file p.
 func (js *journals) isLive(p changeFile) bool {
 	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
 		id, err := JournalID(f)
@@ -32,8 +32,8 @@ func (js *journals) isLive(p changeFile) bool {
 	})
 }
 
-// lacking returns one change file for each journal that js is missing. A journal is missing if js has none of its change files
-// and js.Live does not contain all its entries. The given change files must belong to one timeline.
+// lacking returns one change file for each journal that is missing from js. A journal is present if js has one of its change
+// files, or if js.Live contains all its entries. The given change files must belong to one timeline.
 func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 	for _, ofJournal := range byJournal(changeFiles) {
 		added := slices.ContainsFunc(js.changeFiles, func(p changeFile) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
@@ -84,11 +84,11 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
 // addOwnJournals is used instead of addJournals when the backup's name has no timeline. It adds the journals of the timeline
-// given by --timeline or, by default, of the timelines that the gate has served.
+// given by --timeline. By default, it adds those of the timelines that the gate has served.
 //
-// Without --timeline, it fails if js lacks entries from any other timeline: only the operator knows whether those entries come
-// from a test restore or from a gate whose machine was lost. For a plan or a test restore (changesNothing) with no served
-// timelines, it only warns.
+// Without --timeline, it fails if another timeline has entries that js lacks. Only the operator knows whether those entries come
+// from a test restore or from a gate whose machine was lost. The failure is only a warning if the gate has served no timeline and
+// changesNothing is set, as for a plan or a test restore.
 func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
@@ -129,8 +129,8 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 }
 
 // addJournals adds the journals of the backup's timeline to js. If another timeline has entries that are newer than the backup,
-// the operator must choose whether to replay them. File names do not show whether that timeline began with a test restore or with
-// a real restore, and a real gate's revocations must be kept.
+// the operator must choose whether to replay them. They may come from a test restore, or from a real gate whose revocations must
+// be kept. File names do not show which.
 func addJournals(ch *backups.RestoreSelector, plan backups.RestorePlan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
 	c := plan.Catalog.FilterBySeriesPrefix(plan.Timeline.Owner)
@@ -174,8 +174,8 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 		"If that gate served your customers, repeat the command with %s", backups.FormatTimelines(others), without, with)
 }
 
-// warnOfPlainCopies warns about each plain journal copy, such as those that 0.14.0 wrote, whose journal has no change files. A
-// restore does not select plain copies automatically, because they do not say which provider they belong to.
+// warnOfPlainCopies warns about each plain copy of a journal that has no change files. Release 0.14.0 wrote such copies, for
+// example. A restore does not select plain copies automatically, because they do not say which provider they belong to.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	stored := byJournal(c.JournalChanges)
 	for _, f := range c.UnencryptedJournalCopies() {

@@ -118,8 +118,8 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 }
 
 // FindChangeFileNewerThanJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
-// none. It checks the named files, and the file that uptime.RollbackEvidenceFile names. It skips files from other timelines, files
-// dated in the future, and files whose time uptime.IsExpectedBackupTime accepts.
+// none. It checks the files in fileNames, and the one from uptime.RollbackEvidenceFile. It skips a file that is from another
+// timeline, is dated in the future, or has a time for which uptime.IsExpectedBackupTime is true.
 func FindChangeFileNewerThanJournal(fileNames []string, journal io.ReaderAt, origin backups.JournalOrigin, uptime *lastbackup.UptimeHistory) string {
 	files := append(backups.FilesFromNames(fileNames...), backups.File{Name: uptime.RollbackEvidenceFile()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {

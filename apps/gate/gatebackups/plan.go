@@ -26,7 +26,7 @@ const AcceptJournalCopyFlag = "accept-journal-copy"
 const CancelledInvitationsWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
-// SecondBackupHint tells the operator how to avoid testing a second backup (Plan.Alternative).
+// SecondBackupHint tells the operator how to avoid testing a second backup (RestorePlan.Alternative).
 const SecondBackupHint = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
 // Options describe the gate being restored.
@@ -107,8 +107,8 @@ func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, gate
 // AllJournalCopies returns p.Copies, plus the plain copies that replace a lost journal.
 func (p *RestorePlan) AllJournalCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
 
-// OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
-// incomplete copies, which cause the grants to be paused.
+// OpenJournals returns the journals to replay, in two groups. The first holds the journals that count as complete. The second
+// holds copies that may be incomplete, and replaying such a copy pauses the grants.
 func (p *RestorePlan) OpenJournals(ctx context.Context) (complete, copies []io.Reader) {
 	for _, f := range p.sources.Live {
 		if p.distrusts(f) {
@@ -180,8 +180,8 @@ func (p *RestorePlan) checkIsOwn(plan backups.RestorePlan) error {
 	return nil
 }
 
-// withFurtherChangeFiles returns c plus the change files in the gate's backup-dir and next to each plain journal copy. Without
-// those files, restoring a backup that was copied elsewhere would undo later erasures.
+// withFurtherChangeFiles returns c plus the change files from two more places: the gate's backup-dir, and the directory of each
+// plain journal copy. A backup may have been copied elsewhere, and restoring it without those files would undo later erasures.
 func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
 	if more := ch.ListExtraFilesInBackupDir(ctx, c); len(more.JournalChanges) > 0 {
@@ -197,8 +197,8 @@ func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Cata
 	return withChangeFiles(c, more)
 }
 
-// withChangeFiles merges two catalogs: it returns c plus the other catalog's change files that c lacks. It also adds the other
-// catalog's backups, which are needed to date the timelines of those files.
+// withChangeFiles returns c plus the change files that only the second catalog has. It also adds the second catalog's backups,
+// which are needed to date the timelines of those files.
 func withChangeFiles(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}
 	for _, p := range c.JournalChanges {
@@ -267,9 +267,9 @@ func (p *RestorePlan) addJournalsBeside(c backups.Catalog, b backups.Backup) err
 	return addJournals(p.choice, backups.RestorePlan{Catalog: c, Timeline: own}, b, &p.sources)
 }
 
-// bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest files. If
-// the gate keeps the files on its own disk, backups without file content are skipped. If it is not known where the gate keeps the
-// files, p.Alternative is set to the newest backup with file content.
+// bestBackup returns the newest backup, even if it is damaged, because restoring an older one would lose every customer's latest
+// files. If the gate keeps the files on its own disk, backups without file content are skipped. If the files' location is
+// unknown, p.Alternative is set to the newest backup with file content.
 func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
@@ -358,8 +358,8 @@ func (p *RestorePlan) accepts(copied time.Time) bool {
 }
 
 // distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy, or if it
-// lacks entries that a stored copy has. A rolled-back journal lacks such entries even after it has grown longer than the stored
-// copy. The operator can override this with AcceptJournalCopyFlag.
+// lacks entries that a stored copy has. Length is no guide: a rolled-back journal may have grown longer than the stored copy. The
+// operator can override the result with AcceptJournalCopyFlag.
 func (p *RestorePlan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // if this is not a journal, the replay will report it
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })

@@ -59,9 +59,8 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 	return strings.Join(all, " ")
 }
 
-// Like any journal copy, a plain copy makes the restore pause the grants. A plain copy can also be outdated: "rsync
-// --ignore-existing" never updates it, although it adds new change files beside it. Here the change files hold the entries 1 and
-// 2.
+// Like any journal copy, a plain copy makes the restore pause the grants. A plain copy can also be outdated, because "rsync
+// --ignore-existing" copies new change files but never updates the journal. Here the change files hold the entries 1 and 2.
 func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	const leftOut = "is left out"
 	for name, test := range map[string]struct {

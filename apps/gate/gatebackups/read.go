@@ -84,9 +84,10 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 
 // Verify reads the change files that js.Copies selects. It marks damaged files, so that later calls to js.Copies skip them.
 //
-// An unreadable file is an error, with two exceptions. The first is a file whose bytes are also in other change files. The second
-// is a file that the given key cannot decrypt, on a branch that ended long before the backup. Such a branch never expires, so it
-// can outlive its key.
+// An unreadable file is an error, with two exceptions:
+//   - The file's bytes are also in other change files.
+//   - The given key cannot decrypt the file, and its branch ended long before the backup. Such a branch never expires, so it can
+//     outlive its key.
 func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadableChangeFile
@@ -117,8 +118,8 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		}
 	}
 
-	// If an unreadable change file was bypassed, the files that replace it may since have proved damaged. In that case fail: the
-	// unreadable file may be intact, and must not be dropped.
+	// An unreadable change file was bypassed only because other files could replace it. Fail if those files have since proved
+	// damaged. The unreadable file may be intact, and must not be dropped.
 	for _, p := range bypassed {
 		if len(js.detour(p.changeFile)) == 0 {
 			return p.err
@@ -160,8 +161,8 @@ func (js *journals) detour(p changeFile) (files []backups.File) {
 	return files
 }
 
-// uncheckedBranch returns the first branch in js.Copies that has unchecked change files, reduced to just those files. The checked
-// map is keyed by path.
+// uncheckedBranch finds the first branch in js.Copies that has unchecked change files, and returns the branch with only those
+// files. The map "checked" is keyed by path.
 func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
 	for _, c := range js.Copies(now) {
 		for _, b := range c.branches {
@@ -226,7 +227,7 @@ func copyChangeFile(ctx context.Context, in *backups.Input, w io.Writer, f backu
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions []io.ReadCloser) {
-	if len(c.branches) == 0 { // return an empty journal, so the restore notices the loss even if the backup does not list it
+	if len(c.branches) == 0 { // with an empty journal, the restore notices the loss even if the backup omits this journal
 		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}
 

@@ -17,8 +17,8 @@ import (
 
 // This file stores the next change file of a gate's revocation journal.
 
-// wholeEvery is the longest interval between complete copies of a journal. It limits how many change files SaveJournal must list,
-// even for a gate that makes no nightly backups, such as the second gate on a shared store.
+// wholeEvery is the longest interval between complete copies of a journal. It limits how many change files SaveJournal must list.
+// That matters for a gate that makes no nightly backups, such as the second gate on a shared store.
 const wholeEvery = 26 * time.Hour
 
 // JournalSource describes the live revocation journal that SaveJournal backs up.
@@ -31,12 +31,12 @@ type JournalSource struct {
 	// stopped.
 	Compare func(path string) error
 
-	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. This rule keeps
-	// a forgotten backup timer from extending a dead timeline, which would then overlap with its successor.
+	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. Without this
+	// rule, a forgotten backup timer would extend a dead timeline, which would then overlap with the next timeline.
 	Stopped bool
 
 	// Incomplete means that File may lack entries that the gate has acknowledged. A change file is then stored only if the
-	// journal has grown, and it carries the time of the previous change file.
+	// journal has grown. The new change file gets the time of the previous one.
 	Incomplete bool
 
 	// Whole requests a complete copy of the journal, which depends on no earlier change file.
@@ -116,7 +116,7 @@ func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrig
 // nextChangeFile describes the next change file to store. The file starts at the last stored position that is restorable and
 // still matches the live journal.
 func (s saver) nextChangeFile(from JournalSource, stored []changeFile) (changeFile, error) {
-	next := changeFile{JournalOrigin: from.Origin, Time: s.Now()} // read the clock before the size
+	next := changeFile{JournalOrigin: from.Origin, Time: s.Now()} // before Stat, so that all entries up to this time are included
 	if from.Incomplete {
 		next.Time = stored[len(stored)-1].Time
 	}

@@ -35,7 +35,8 @@ func (r *Record) PublishChangesWithKey(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record}) })
 }
 
-// DeactivateWithKey is like Deactivate, but signs with the given rotation key, so that the first rotation key can undo it.
+// DeactivateWithKey is like Deactivate, but signs with the given rotation key. The first rotation key can then undo the
+// deactivation.
 func (r *Record) DeactivateWithKey(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Deactivate, ID: r.ID}) })
 }

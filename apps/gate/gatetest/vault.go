@@ -29,8 +29,8 @@ type Vault struct {
 	serving atomic.Int64 // the number of requests in progress
 }
 
-// Vault creates a provider and starts its gate. The optional configure callback can change the gate's config. Any store that it
-// leaves unset is created in a temporary directory.
+// Vault creates a provider and starts its gate. The optional "configure" callback can change the gate's config. Any store that is
+// still unset afterwards is created in a temporary directory.
 func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	v := new(Vault)
 	server := w.StartServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
@@ -98,7 +98,8 @@ func (v *Vault) StartAnotherGate() *gate.Gate {
 // SetHandler makes h handle all further requests to the vault's address. It is safe for concurrent use.
 func (v *Vault) SetHandler(h http.Handler) { v.handler.Store(&h) }
 
-// WaitIdle waits until all request handlers have returned. A client can receive its whole response before that.
+// WaitIdle waits until all request handlers have returned. A handler may still be running after its client has received the whole
+// response.
 func (v *Vault) WaitIdle() {
 	for v.serving.Load() > 0 {
 		runtime.Gosched()

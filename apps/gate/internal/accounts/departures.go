@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
+// This file tracks when customers leave the vault and when they return, so that the provider does not bill the months in between.
 
 // maxAbsences is how many of a customer's latest absences the store keeps.
 const maxAbsences = 24
@@ -48,7 +48,7 @@ func MarkAwayIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
 
 const (
 	// departureWorkers is the number of concurrent registry lookups. It is high enough that 300 ms of latency does not slow down
-	// a store walk.
+	// a scan of the store.
 	departureWorkers = 64
 
 	// skipUnreachable is how long a walk skips a country's customers after that country's registry has failed to respond.

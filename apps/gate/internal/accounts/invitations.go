@@ -266,8 +266,9 @@ var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 var ErrInvalidInvitationCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
-// AdmitCustomer checks that a passport, whose account is given, may create a folder. For a new or removed customer, it redeems
-// the invitation code and applies the invitation's profile. If the gate does not require invitations, an invalid code is ignored.
+// AdmitCustomer checks that a passport may create a folder. The argument "a" is the passport's account. For a new or removed
+// customer, AdmitCustomer redeems the invitation code and applies the invitation's profile. If the gate does not require
+// invitations, an invalid code is ignored.
 func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
 		return rows.ErrCustomerBlocked
@@ -302,8 +303,8 @@ func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.A
 	return nil
 }
 
-// Redeem consumes the code of an invitation that carries folders, and returns those folders. The result alreadyRedeemed is true if this
-// passport has already redeemed the code. Otherwise the caller must assign the folders in the same transaction.
+// Redeem consumes the code of an invitation that carries folders, and returns those folders. The caller must assign the folders
+// in the same transaction, unless alreadyRedeemed is true. That result means that this passport redeemed the code earlier.
 func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []InvitedFolder, alreadyRedeemed bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)

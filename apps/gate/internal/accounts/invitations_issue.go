@@ -11,10 +11,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file stores new invitations, and maintains two indexes of them. The folder index ensures that a folder is in at most one
-// open invitation. The account index maps each account label from a bulk list to its invitation, so that submitting the list
-// again creates no duplicates. The lock rows.PrefixStrandFolder guards both indexes. An index entry is valid only while its
-// invitation exists, because a 0.21.0 gate deletes an invitation but leaves its index entries.
+// This file stores new invitations, and maintains two indexes of them:
+//   - The folder index ensures that a folder is in at most one open invitation.
+//   - The account index maps each account label in a bulk list to its invitation, so that submitting the list again creates no
+//     duplicates.
+//
+// The lock rows.PrefixStrandFolder guards both indexes. An index entry is valid only while its invitation exists, because a
+// 0.21.0 gate leaves the entries behind when it deletes an invitation.
 
 // InvitedFolder is an existing upstream folder that an invitation assigns to the customer who redeems it.
 type InvitedFolder struct {
@@ -97,9 +100,9 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an
-// earlier bulk run issued for it. It records that the current run has seen the account. It fails if the account appears twice in
-// this run, or if the invitation differs from r.
+// MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the account's open or redeemed invitation
+// from an earlier bulk run. It also marks the account as seen in the current run. It fails if the account appears twice in the
+// current run, or if the invitation differs from r.
 func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, bulkRunID string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {

@@ -113,8 +113,8 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 	t.Put(key, MonthlyUsageRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// MonthlyStorageScan returns the store walk that records each customer's stored bytes once a month. Without it, a customer with no
-// traffic would have no usage row for the month.
+// MonthlyStorageScan returns the store walk that records each customer's stored bytes once a month. Without this scan, a customer
+// with no traffic would have no usage row for the month.
 func (m *UsageMeter) MonthlyStorageScan() storewalk.Pass {
 	due := func(ctx context.Context, _ storewalk.PassState) (string, error) { return m.MonthDueForStorageScan(ctx) }
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyStorageScanStages}

@@ -91,9 +91,9 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 	return Quota{l, holder, now}
 }
 
-// CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit,
-// and live data plus trash within twice the limit. If only the second rule is broken, the error's text and its RetryAfter say
-// when enough trash will have been purged.
+// CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit.
+// Live data plus trash must stay within twice the limit. If only the second rule is broken, the error's text and its RetryAfter
+// say when enough trash will have been purged.
 func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
@@ -129,8 +129,8 @@ func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) erro
 	return refusal
 }
 
-// freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the given amount.
-// Items are purged oldest first, so freedAt adds up the oldest items until they reach that amount.
+// freedAt predicts when the periodic maintenance will have purged enough of a holder's trash to free the given amount. Items are
+// purged oldest first, so freedAt adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
 	// An item is purged TrashRetention after its deletion. After the store has lost writes, that wait restarts for all items.
 	waitStart := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()
@@ -155,11 +155,12 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 	}
 
 	purge := time.Unix(max(time.Unix(waitStart, 0).Add(TrashRetention).Unix(), now.Unix()), 0)
-	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
+	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // allow for the pause of a minute between maintenance rounds
 }
 
-// AddFolderUsage updates the usage of a folder and of its holder's account, and stores both. It adds liveChange to the folder
-// and, unless the folder is in the trash, to the account's Live total. It adds withTrashChange to the account's Held total.
+// AddFolderUsage updates the usage of a folder and of its holder's account, and stores both. liveChange is added to the folder's
+// usage. It is also added to the account's Live total, unless the folder is in the trash. withTrashChange is added to the
+// account's Held total.
 func AddFolderUsage(t *rows.Txn, folder rows.Folder, liveChange, withTrashChange rows.Usage) {
 	a := t.Account(folder.Holder)
 	folder.Usage.Add(1, liveChange)

@@ -97,8 +97,8 @@ type listedFile struct {
 	File rows.File
 }
 
-// backUpRows writes the rows to the frame writer, and a listedFile for each blob to the "names" writer. A backup with files omits
-// the damage rows, because backUpBlobs checks each file again.
+// backUpRows writes the rows to "out", and writes a listedFile for each blob to "names". A backup with files omits the damage
+// rows, because backUpBlobs checks each file again.
 func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)

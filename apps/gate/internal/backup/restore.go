@@ -65,7 +65,8 @@ type Options struct {
 	IsTestRestore bool
 
 	// JournalCopies are replayed like Journals, but may lack the last entries. A journal therefore counts as missing if the
-	// restore has only a copy of it, or if the copy is longer than the file in Journals. The restore then pauses all grants.
+	// restore has only a copy of it. It also counts as missing if its file in Journals is shorter than the copy. In both cases,
+	// the restore pauses all grants.
 	JournalCopies []io.Reader
 }
 
@@ -84,8 +85,8 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	}
 	defer f.Close()
 
-	// Read the journal's ID first. It is needed to read the marker file beside the journal, which records the time of the gate's
-	// last write.
+	// Read the journal's ID first, because the ID is needed to read the marker file. That file is beside the journal, and records
+	// the time of the gate's last write.
 	const maxHeader = 1 << 10
 	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
@@ -294,8 +295,8 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 }
 
 // isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such
-// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. They are recognised by their due
-// time: no other blob deletion is due more than an hour ahead.
+// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. A cleanup job is recognised by its
+// due time: no other blob deletion is due more than an hour ahead.
 func (r *restore) isUploadJob(key string) bool {
 	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {

@@ -103,9 +103,9 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
-// pauseIfJournalMissing handles a needed journal that was missing or incomplete. The lost entries could be revocations or
-// undeletes, so it pauses all live grants until their holders confirm them, and postpones trash purges. In a migration, it
-// returns an error instead.
+// pauseIfJournalMissing handles a needed journal that was missing or incomplete. The lost entries could be revocations, so all
+// live grants are paused until their holders confirm them. The entries could also be undeletes, so trash purges are postponed. In
+// a migration, pauseIfJournalMissing returns an error instead.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
 	for _, j := range r.result.JournalReports() {

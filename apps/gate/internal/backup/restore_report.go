@@ -33,8 +33,9 @@ type JournalReport struct {
 	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not record it
 }
 
-// JournalReports returns a report for each revocation journal that was in use in the hour before the backup. It also reports each
-// journal passed to the restore that was created or has grown since the backup. The result is sorted by ID.
+// JournalReports returns reports on the revocation journals, sorted by ID. It covers each journal that was in use in the hour
+// before the backup. It also covers each journal that the restore was given, if that journal is new or has grown since the
+// backup.
 func (r Result) JournalReports() []JournalReport {
 	if r.journals == nil {
 		return nil

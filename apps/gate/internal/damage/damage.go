@@ -121,7 +121,7 @@ type Tracker struct {
 	Blobs storage.Blobs
 	Now   func() time.Time
 	Log   *slog.Logger
-	count atomic.Int64 // the number of damaged files; Recount adds those that other gates have found
+	count atomic.Int64 // the number of damaged files; RecountDamagedFiles adds those found by other gates
 }
 
 // MaxSizeVerifiedBeforeSend is the size up to which a file's digest is verified before its first byte is sent.

@@ -48,8 +48,9 @@ func (s *IntegrityCheck) CheckAllFiles(ctx context.Context) (failure error) {
 	}
 }
 
-// The page method checks the next batch of rows after the given key. It returns the key of the last row checked, or "" if no row
-// was left. If a row's check fails, the method stops at that row but treats it as done, so that one file cannot block the pass.
+// The "page" method checks the next batch of rows after the given key. It returns the key of the last row checked, or "" if no
+// row was left. If a row's check fails, the batch ends at that row. The row still counts as checked, so that one file cannot
+// block the pass.
 func (s *IntegrityCheck) page(ctx context.Context, after string) (string, error) {
 	// The prefixes must be listed in key order.
 	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} {

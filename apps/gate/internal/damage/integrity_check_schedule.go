@@ -18,8 +18,8 @@ const (
 	IntegrityCheckDelay = 10 * time.Second // between the gate's start and the first check
 	recheckInterval     = time.Hour        // between two checks of a damaged file, which the provider may have repaired
 
-	// These constants set the slowest pace. The check runs faster if a pass at this pace would take more than a quarter of
-	// gate.Config.ScrubEvery.
+	// These constants set the slowest pace. If a pass at this pace would take more than a quarter of gate.Config.ScrubEvery, the
+	// check runs faster.
 	checkPause = 10 * time.Millisecond // the pause for each file, and for each row that gets a checksum
 	checkRate  = 16 << 20              // bytes per second
 

@@ -13,7 +13,7 @@ func TestIntegrityCheckPausesAreBounded(t *testing.T) {
 	for _, size := range []rows.Usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {
 		pace := paceFor(size, week)
 
-		// The variable slowest is the total pause time at the slowest pace, in seconds. paceFor shortens the pauses, and adds
+		// The variable "slowest" is the total pause time at the slowest pace, in seconds. paceFor shortens the pauses, and adds
 		// workers.
 		slowest := float64(size.Files)*checkPause.Seconds() + float64(size.Bytes)/checkRate
 		pauses := slowest * pace.pauses / float64(pace.workers)

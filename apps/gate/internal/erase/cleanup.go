@@ -17,11 +17,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// LeftoverDataCleaner removes the residual data of erased customers that only a full scan can find. It has two passes, and each handles all
-// erasures that were queued when it began:
+// LeftoverDataCleaner removes the data of erased customers that only a full scan can find. It has two passes:
 //
-//   - in the store: invitations, leftover jobs, and the free pages of the store's file;
-//   - in the file storage: orphans.
+//   - The pass through the store removes invitations and leftover jobs, and wipes the free pages of the store's file.
+//   - The pass through the file storage removes orphans.
+//
+// Each run of a pass handles all erasures that were in the queue when the run began.
 type LeftoverDataCleaner struct {
 	Store    rows.Store
 	Provider registry.ID
@@ -56,8 +57,8 @@ func (c *LeftoverDataCleaner) BackgroundScans() []storewalk.Pass {
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
-// pass returns the cleanup pass for the queue with this key prefix. Each run generates a random string as its storewalk goal, and
-// first tags all queued erasures with that string. The run then handles only the tagged erasures.
+// pass returns the cleanup pass for the queue with this key prefix. Each run has a random string as its storewalk goal. The run
+// first tags all queued erasures with that string, and then handles only the tagged erasures.
 func (c *LeftoverDataCleaner) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {

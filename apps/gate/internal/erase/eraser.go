@@ -153,9 +153,9 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanFo
 	})
 }
 
-// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. Only blobs are affected: they are
-// deleted by jobs, which a gate suspends while it may be running on a copy of its database. Upstream files need no job, because
-// the provider's request deletes them directly.
+// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. That can happen only with blobs.
+// Jobs delete the blobs, and a gate suspends those jobs while it may be running on a copy of its database. Upstream files need no
+// job, because the provider's request deletes them directly.
 func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 	return er.Deleter.ForOperatorRequest().CheckDeletionAllowed(ctx)
 }

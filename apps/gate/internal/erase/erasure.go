@@ -36,9 +36,9 @@ type erasure struct {
 	replayed bool
 }
 
-// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is
-// still live after the journal replay shows that the original erasure was still waiting to verify the passport. In that case,
-// ReplayErasure removes only the files, and leaves the rest to a job.
+// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If a grant is still
+// live after the journal replay, the original erasure was still waiting to verify the passport. In that case, ReplayErasure
+// removes only the files, and leaves the rest to a job.
 func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
@@ -61,7 +61,8 @@ func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, pass
 	})
 }
 
-// QueuedErasure is a row in a cleanup queue. It identifies an erased customer whose residual data Cleanup still has to find.
+// QueuedErasure is a row in a cleanup queue. It identifies an erased customer whose residual data LeftoverDataCleaner still has
+// to find.
 type QueuedErasure struct {
 	Customer, Period string // as in files.StorageOwner; Period is empty if the store had no such customer
 	Replayed         bool
@@ -215,7 +216,8 @@ func (e erasure) dropAccount(t *rows.Txn) {
 			t.ForgetLeftoverFolder(e.holder, remains.Key)
 		}
 	}
-	// The original erasure may have missed a folder, so reserve all of them. The journal releases the folders that were deleted.
+	// The original erasure may have missed a folder, so reserve all folders. For each folder that was deleted, a journal entry
+	// releases the reservation.
 	if e.replayed {
 		for _, c := range t.ClaimsOf(e.holder) {
 			c.Reserved = true

@@ -38,8 +38,8 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 	return len(folders) > 0, nil
 }
 
-// deleteFolder deletes p's folder at the upstream. If the folder may belong to another customer, it reserves the folder instead,
-// and UpstreamFolders.CheckFilesErased then asks the provider to decide.
+// deleteFolder deletes p's folder at the upstream. If the folder may belong to another customer, it is reserved instead of
+// deleted. UpstreamFolders.CheckFilesErased then asks the provider to decide.
 func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p rows.Folder) error {
 	if !deleter.UsesUpstream() {
 		return nil

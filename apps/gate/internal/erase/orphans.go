@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/storewalk"
 )
 
-// This file holds the stages of Cleanup that scan the file storage.
+// This file holds the stages of LeftoverDataCleaner that scan the file storage.
 
 // origins returns a set that matches the blob and folder names generated for the batch's customers.
 func (c *LeftoverDataCleaner) origins(ctx context.Context, batch erasureBatch) (files.StorageOwnerSet, error) {
@@ -58,8 +58,8 @@ func (c *LeftoverDataCleaner) findOrphans(ctx context.Context, batch erasureBatc
 	return err
 }
 
-// deleteOrphans deletes each candidate from findOrphans, unless a row refers to it. That check is needed because the name of
-// another customer's file can match by chance.
+// deleteOrphans deletes each candidate from findOrphans, unless a row refers to the candidate. That check is needed because
+// another customer's file may have a matching name by chance.
 func (c *LeftoverDataCleaner) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.ProgressFunc) error {
 	var names, keys []string
 	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.RawValue) error {

@@ -87,7 +87,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileL
 		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
 }
 
-// ServeFile sends a file. If the error is a damage.Kind, it has not written to w.
+// ServeFile sends a file. If ServeFile returns a damage.Kind, it has written nothing to w.
 func (s *BlobBackend) ServeFile(w http.ResponseWriter, r *http.Request, at rows.FileLocation, f rows.File) error {
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxSizeVerifiedBeforeSend {
@@ -314,8 +314,8 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 	return f, err
 }
 
-// explainFull improves the error for an upload of unknown size that has exceeded the quota. If the space is taken by the trash,
-// the new error says when it will be free. For that estimate, the upload is assumed to be as large as the quota allows.
+// explainFull improves the error for an upload of unknown size that has exceeded the quota. If the trash takes up the space, the
+// new error says when the space will be free. That estimate assumes that the upload is as large as the quota allows.
 func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)

@@ -21,8 +21,8 @@ import (
 // UpstreamBackend is the Backend of a gate whose files are on an upstream WebDAV or Solid server. The gate's store holds only a
 // row for each customer's folder, and a revision number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks the same as an upstream with no files. To distinguish the two, RecordFolderExistence
-// remembers folders that were seen at the upstream, and the verify method fails if all of them are gone.
+// An upstream that has lost its disk looks the same as an upstream with no files. To tell them apart, RecordFolderExistence
+// remembers folders that were seen at the upstream. UpstreamFolders.verify fails if all those folders are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
 // Values for the last argument of RecordFolderExistence. They say whether the caller expects the folder to exist at the upstream.
@@ -105,8 +105,8 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	return checked.err
 }
 
-// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only if the verify method confirms that the upstream has not lost
-// its disk. The proxy sends no body with these statuses.
+// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only if UpstreamFolders.verify confirms that the upstream has not
+// lost its disk. The proxy sends no body with these statuses.
 type checkedAbsence struct {
 	http.ResponseWriter
 	verify func() error
@@ -249,7 +249,7 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 }
 
 // deadlineLifter wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are buffered
-// on disk, and sent to the upstream only when they are complete, which can take longer than the deadline allows.
+// on disk, and go to the upstream only when they are complete. Sending them can take longer than the deadline allows.
 type deadlineLifter struct{ *uploads.Upload }
 
 func (a deadlineLifter) Read(b []byte) (int, error) {
@@ -295,14 +295,14 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 		return doubt
 	}
 
-	// Forget the folder first, so that the verify method does not mistake the folder's absence for a lost disk.
+	// Forget the folder first, so that UpstreamFolders.verify does not mistake the folder's absence for a lost disk.
 	err = p.Store.DeleteKeys(ctx, []string{rows.PrefixFolderSeen + path})
 	if err != nil {
 		return err
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
-	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil { // the deletion freed room for the test
+	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil { // the deletion freed room to test
 		doubt = nil
 		err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
 	}

@@ -30,8 +30,8 @@ func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *
 	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: up, backend: backend}
 }
 
-// CheckDeletionAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that would be
-// refused.
+// CheckDeletionAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that
+// would be refused.
 func (d *Deleter) CheckDeletionAllowed(ctx context.Context) error { return d.mayDelete(ctx) }
 
 // UsesUpstream reports whether the files are at an upstream, and not in blobs.
@@ -92,8 +92,8 @@ func (d *Deleter) DeleteFolder(ctx context.Context, folder rows.Folder) error {
 	return err
 }
 
-// IsFolderEmpty reports whether a folder has no files. At an upstream, the gate must be allowed to delete, because listing the
-// folder also deletes old scratch files.
+// IsFolderEmpty reports whether a folder has no files. At an upstream, listing the folder also deletes old scratch files, so the
+// call works only if the gate may delete.
 func (d *Deleter) IsFolderEmpty(ctx context.Context, folder rows.Folder) (empty bool, _ error) {
 	if !d.UsesUpstream() {
 		return d.backend.isEmpty(ctx, folder)

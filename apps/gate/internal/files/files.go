@@ -82,8 +82,8 @@ func (fs *Service) AppendFile(ctx context.Context, access *grants.Access, fileNa
 	return at, receipt, err
 }
 
-// addWithReceipt stores an appended file together with its receipt, or stores neither. It returns the usedUp error if the grant
-// has reached its limit.
+// addWithReceipt stores an appended file together with its receipt, or stores neither. If the grant has reached its limit, the
+// error is the one passed as usedUp.
 func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows.FileLocation, body *uploads.Upload,
 	usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}

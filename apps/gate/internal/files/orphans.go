@@ -123,8 +123,8 @@ func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool)
 	return o.FindAmong(ctx, names)
 }
 
-// FindAmong returns those of the given names that are orphans, sorted. The names must come from a listing made before the call. A
-// row is written before its blob or folder, so each listed new upload already has its row, and is never mistaken for an orphan.
+// FindAmong returns the orphans among the given names, sorted. The names must come from a listing made before the call. A new
+// upload is then never mistaken for an orphan, because its row is written before its blob or folder.
 func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (orphans []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil

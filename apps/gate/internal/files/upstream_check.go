@@ -47,8 +47,8 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (folders []strin
 			}
 			scanned += len(next)
 			for _, e := range next {
-				// The row e records when the folder e.Key was seen at the upstream. Expect that folder only if the customer still
-				// has it, because earlier releases leave e behind when they delete a folder.
+				// The row "e" records when the folder e.Key was seen at the upstream. Expect that folder only if the customer
+				// still has it, because earlier releases leave the row behind when they delete a folder.
 				var p rows.Folder
 				after = e.Key
 				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixStrandFolder+e.Key, &p) && p.Deleted == "" {
@@ -95,9 +95,9 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 // RecordFolderExistence updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored,
 // because the next call tries again.
 //
-// The argument expectedToExist is the caller's guess: true after an upload, for example, and false after a deletion.
-// RecordFolderExistence is called after ordinary requests, so it queries the upstream only if the record differs from that guess.
-// It always records the upstream's response, never the guess.
+// The argument expectedToExist is the caller's guess: true after an upload, for example, and false after a deletion. To keep
+// ordinary requests cheap, RecordFolderExistence queries the upstream only if the store disagrees with that guess. It always
+// saves the upstream's response, never the guess.
 func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.FileLocation, expectedToExist bool) {
 	var known bool
 	var folder string
@@ -122,8 +122,8 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 		if !found {
 			t.Delete(rows.PrefixFolderSeen + at.Path)
 		} else if live && !t.Account(at.Holder).Erasing {
-			// A folder that was last seen at or before the accepted loss is ignored. This folder exists, so record a time after
-			// the loss, even if the time of the loss is ahead of this gate's clock.
+			// This folder exists, so record a time after the accepted loss, even if this gate's clock has not reached that time.
+			// The gate ignores a folder that was last seen at or before the loss.
 			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.FileLossAcceptedAt()+1))
 		}
 		return nil

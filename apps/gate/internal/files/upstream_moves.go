@@ -27,7 +27,7 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folde
 		stored = append(stored, vault.StoredName(name))
 	}
 
-	// The folder may vanish with its last file, and the verify method must not mistake that for a lost disk.
+	// The folder may vanish with its last file, and UpstreamFolders.verify must not mistake that for a lost disk.
 	if err := u.Store.DeleteKeys(ctx, []string{rows.PrefixFolderSeen + moved.Path}); err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ type cachedTest struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	paging int // the largest listing size tested, so that a quick test cannot clear a full test's failure
+	paging int // the largest listing size tested; keeps a quick test from clearing a full test's failure
 }
 
 // cachedOrNewResult returns the cached result if it is valid for this folder, and otherwise runs the test. A small folder needs
@@ -175,9 +175,10 @@ func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) erro
 	return err
 }
 
-// CheckDeletionAllowed is like CheckMoveAllowed, but for a holder's deletion of a folder. If the upstream is too full to be
-// tested, only a deletion that ends a move is refused, because a move relies on complete listings. If the upstream has no
-// listings at all, deletion is allowed, because no move can have relied on them.
+// CheckDeletionAllowed is like CheckMoveAllowed, but for a holder's deletion of a folder.
+//
+// If the upstream is too full to be tested, a deletion is refused only if it ends a move, because a move relies on complete
+// listings. If the upstream has no listings at all, a deletion is allowed, because no move can have relied on listings.
 func (u UpstreamFolders) CheckDeletionAllowed(ctx context.Context, folder rows.Folder) error {
 	err := u.resultForHolder(ctx, folder.Path)
 	switch {

@@ -33,10 +33,10 @@ type AcceptanceSubmitter struct {
 }
 
 // accept submits an acceptance for the public strand of the folder p. It does nothing if the registry already has an acceptance,
-// or if the provider has withdrawn it.
+// or if the provider has withdrawn the acceptance.
 //
-// A private strand gets no acceptance. The holder's record hides which provider stores such a strand, and an acceptance logged
-// seconds after the strand was added would reveal the provider.
+// A private strand gets no acceptance, because the holder's record hides which provider stores the strand. An acceptance would
+// appear in the log seconds after the strand was added, and so reveal the provider.
 func (ar *AcceptanceSubmitter) accept(ctx context.Context, holder *lookups.ResolvedRecord, p *rows.Folder) error {
 	listed := p.FindRegisteredStrand(holder.Record)
 	if listed == nil || !listed.Public {

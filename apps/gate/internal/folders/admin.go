@@ -105,8 +105,8 @@ func (ps *Service) EachFolder(ctx context.Context, filter Filter, fn func(Info) 
 }
 
 // RequireActivePassport returns an error unless the registry proves that the passport is active. No proof is needed if the
-// passport already has the folder. This exception lets the provider confirm a folder's owner even for a closed passport, as an
-// erasure may require after a restore.
+// passport already has the folder. This exception lets the provider confirm a folder's owner even if the passport is closed.
+// After a restore, an erasure may need that confirmation.
 func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(passport)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
@@ -339,8 +339,8 @@ func errLeftovers(folder string) error {
 		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
 }
 
-// releaseClaims does the work of UnassignByPath for an upstream folder that has no row in the store. It returns the notFound
-// error if no claim reserves the folder.
+// releaseClaims does the work of UnassignByPath for an upstream folder that has no row in the store. If no claim reserves the
+// folder, the error is the one passed as notFound.
 func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound

@@ -96,16 +96,15 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, s
 	return holderView(&p, holder.Party), created, err
 }
 
-// add stores a new folder if the quota allows it, and makes the folder's holder a customer. The account argument is that
-// holder's.
+// add stores a new folder if the quota allows it, and makes the folder's holder a customer. The argument "a" is the holder's
+// account.
 func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
-	// A restore replays the holder's deletions from the revocation journal, in which each deletion is numbered with the account's
-	// counter. Record the counter's current value in Act, so that the replay skips the deletion of an earlier folder at this
-	// path.
+	// Save the account's current counter in p.Act. Each deletion in the revocation journal is numbered with that counter, so a
+	// replay can skip the deletion of an earlier folder at this path.
 	p.Act = a.Counter
 
 	if a.Erasing {
@@ -166,9 +165,9 @@ func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.Resolved
 
 // addDisclosure adds a disclosure to a folder, and drops the earlier disclosures that are no longer needed.
 //
-// A thief with the holder's key could replace the strand in the record, and the holder then has some days to undo that by a
-// recovery. So an old disclosure is kept until its strand has been absent from the record for accounts.TrashRetention, and the
-// removal is final.
+// A thief with the holder's key could replace the strand in the record. The holder then has some days to undo that change by a
+// recovery. An old disclosure is therefore kept until two conditions hold: its strand has been absent from the record for
+// accounts.TrashRetention, and the strand's removal is final.
 func (ps *Service) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.ResolvedRecord, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
@@ -266,7 +265,7 @@ func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	}
 }
 
-// tryRemove makes one attempt for the remove method. If the holder deposits a grant during the attempt, that grant may still be
+// tryRemove makes one attempt for Service.remove. If the holder deposits a grant during the attempt, that grant may still be
 // live, so tryRemove keeps the folder and returns false.
 func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
 	var before rows.Account

@@ -242,8 +242,8 @@ func findMissing(ctx context.Context, finder *upstream.ExistenceCache, r *checke
 	return nil
 }
 
-// RedeemInvitation atomically gives a holder all the folders of an invitation. If the same holder repeats the call, it returns the
-// invitation's folders that the holder still has.
+// RedeemInvitation atomically gives a holder all the folders of an invitation. If the same holder repeats the call, the result
+// lists those of the folders that the holder still has.
 func (ps *Service) RedeemInvitation(ctx context.Context, holder *lookups.ResolvedRecord, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return redeemed, err

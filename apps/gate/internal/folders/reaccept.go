@@ -20,8 +20,8 @@ import (
 // AcceptanceRenewer submits new acceptances for the vault's public strands after the provider has reported a signing key as
 // stolen. That report voids the key's acceptances, and lookups then show no endpoint for those strands.
 //
-// One pass visits all folders. If a folder fails, as when its holder's country is unreachable, it gets a row under
-// rows.PrefixUnaccepted, and a second pass retries those rows.
+// One pass visits all folders. A folder may fail, for example because its holder's country is unreachable. Each failure is
+// recorded in a row under rows.PrefixUnaccepted, and a second pass retries those rows.
 type AcceptanceRenewer struct {
 	Store     rows.Store
 	Lookups   *lookups.Resolver

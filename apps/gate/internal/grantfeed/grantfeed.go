@@ -21,8 +21,8 @@ import (
 //
 // A company learns only how many changes there were under a grant, and only while the grant is valid. Checking validity may need
 // a registry lookup, and a write must not wait for that. So a write only records a pending change, in a rows.PrefixUncounted row
-// with the key "<folder's path> <grant's name>" (rows/subscriptions.go). The count method later checks the grant, and adds the
-// pending changes to the grant's total.
+// with the key "<folder's path> <grant's name>" (rows/subscriptions.go). Feed.count later checks the grant, and adds the pending
+// changes to the grant's total.
 type Feed struct {
 	Store  rows.Store
 	Guard  *rollback.Guard
@@ -45,8 +45,8 @@ func (nf *Feed) ProcessAllPendingChanges(ctx context.Context) error {
 	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
-// count adds the pending changes under key to the grant's total if the grant is valid, and drops them if it is not. If the
-// grant's validity cannot be decided now, it leaves them for later.
+// count checks the grant that the row key names. If the grant is valid, the row's pending changes are added to the grant's total.
+// If it is invalid, they are dropped. If its validity cannot be decided now, they are left for later.
 func (nf *Feed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	const noTokenKey, noAction = "", "" // check only that the grant is valid
@@ -113,9 +113,11 @@ func ParseCursor(text string) (Cursor, error) {
 // page could delay a revocation that follows.
 const maxChanges = 100
 
-// List returns the page of a company's grant feed that follows a cursor. If the store has lost writes since the cursor was
-// issued, the feed is reset. It then restarts from the beginning, because a client may respond to a reset by discarding its copy.
-// If rewindOnlyToLoss is set and the start of the lost period is known, the feed rewinds only to that start.
+// List returns the page of a company's grant feed that follows a cursor.
+//
+// If the store has lost writes since the cursor was issued, the feed is reset. By default it restarts from the beginning, because
+// a client may respond to a reset by discarding its copy. With rewindOnlyToLoss, the feed rewinds only to the start of the lost
+// period, if that start is known.
 func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
@@ -139,7 +141,7 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rew
 		}
 
 		// After a partial rewind, return the new cursor without any receipts. Clients assume that a page with Reset set starts at
-		// each grant's first receipt, so they would report gaps if it held only later ones.
+		// each grant's first receipt. A page with only later receipts would make them report gaps.
 		if page.Reset && cursor.receipt != "" {
 			page.Next = cursor.receipt + "." + cursor.change + "." + restored
 			page.More = true
@@ -168,8 +170,8 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rew
 	return page, err
 }
 
-// clockMargin allows for clock skew: the clock that timestamps receipts after a restore may be this far behind the clock that
-// timestamped the lost period.
+// clockMargin allows for clock skew between the timestamps of receipts. After a restore, the gate's clock may be this far behind
+// the clock that was in use during the lost period.
 const clockMargin = time.Minute
 
 // rewind takes a cursor that was issued before a restore, and moves it back to the last receipt before the lost writes. The new
@@ -186,8 +188,8 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 		from = time.UnixMicro(storeRow.Migrated).Unix()
 	}
 
-	// The cursor may come from an earlier restored store, which has since been lost too. If that store was restored from an older
-	// backup than the current store was, the company has missed some older receipts, so start from the beginning.
+	// There may have been two restores, and the cursor may date from between them. If the first restore used an older backup than
+	// the second, the company has missed some older receipts. Start from the beginning to be safe.
 	if receiptLost && from <= known {
 		return Cursor{}
 	}
@@ -207,9 +209,9 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 // maxRenewals limits how many replaced grants originOf follows.
 const maxRenewals = 32
 
-// originOf helps a company to recognise a revoked grant that it knows only under an older name. Grants form a chain, in which
-// each replaces an earlier one. originOf follows that chain back from the grant that the receipt revokes. If it reaches a grant
-// that this vault does not have, as after a move from another vault, it returns that last link of the chain.
+// originOf helps a company to recognise a revoked grant that the company knows only under an older name. Grants form a chain, in
+// which each replaces an earlier one. originOf follows that chain back from the revoked grant. The chain may lead to a grant that
+// this vault does not have, as after a move from another vault. In that case the result names the missing grant.
 func originOf(t *rows.Txn, receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row rows.Grant

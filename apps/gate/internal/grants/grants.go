@@ -112,8 +112,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.PartyIfFresh(lookups.MaxProofAge, now)}
 
-	// The check function runs grant.Check for each folder. Its argument is the function with which to look up the company's
-	// record.
+	// "check" runs grant.Check for each folder. Its argument is the function that looks up the company's record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.ResolvedRecord) error {
 		if !g.Open() {
 			company = gs.Lookups.RefreshIfEpochBelow(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
@@ -245,8 +244,8 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 	return receipt, err
 }
 
-// replacesLive reports whether a grant replaces a live one. Such a grant may exceed the holder's quota of grants, up to twice the
-// quota, because the old grant can be ended only after the new one is stored.
+// replacesLive reports whether a grant replaces a live one. With such a grant, the holder may have up to twice their quota of
+// grants. The exception is needed because the old grant can be ended only after the new one is stored.
 func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
 		return false

@@ -18,7 +18,7 @@ import (
 //
 // A holder may have moved to another vault while this one was down, and replaced their grants with successors there. Revoking the
 // old grants would make the companies delete data that is still shared, and make the wallet revoke the successors. Only the
-// passport shows whether the holder has moved, so nothing is revoked without a fresh proof of it.
+// passport shows whether the holder has moved, so nothing is revoked without a fresh proof of the passport.
 
 // removalLookupTimeout limits how long a removal waits for the holder's registry.
 const removalLookupTimeout = 5 * time.Second
@@ -39,9 +39,11 @@ var (
 )
 
 // EndGrantsBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be
-// AllFolders. A grant is revoked if the passport is gone, or still lists the removed strand. If the passport exists but does not
-// list the strand, the holder has moved away. The grant is then not revoked, but is stopped with grant.StrandGone once none of
-// its strands remains in this vault.
+// AllFolders.
+//
+// A grant is revoked if the passport is gone, or if the passport still lists the removed strand. In any other case, the holder
+// has moved away, and the grant is not revoked. Instead, it is stopped with grant.StrandGone once none of its strands remains in
+// this vault.
 //
 // The error may be ErrUndecided. With AllFolders, that error occurs only during a registry outage.
 func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
@@ -150,8 +152,8 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	return p.Record, nil
 }
 
-// stopIfLeft looks at the grant's strands in the removed folder, and reports whether the holder has moved them to another vault.
-// If all of the grant's strands have moved, it also stops the grant permanently. The record is nil if the passport is gone.
+// stopIfLeft reports whether the holder has moved the grant's strands in the removed folder to another vault. If all of the
+// grant's strands have moved, it also stops the grant permanently. The argument "record" is nil if the passport is gone.
 func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {
 	if record == nil {

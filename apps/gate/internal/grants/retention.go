@@ -15,8 +15,8 @@ import (
 // Pruner removes old grants and their receipts. A grant is old if its holder was erased, or if it expired more than
 // gate.Config.KeepGrants ago.
 //
-// A grant's receipts form a chain. Clients blame the provider if the beginning of a chain is missing, but accept it if the whole
-// chain is missing. So a chain is always deleted completely, starting from its newest receipt.
+// A grant's receipts form a chain. Clients blame the provider for a chain that lacks its beginning, but not for a chain that is
+// missing entirely. So a chain is always deleted completely, starting from its newest receipt.
 //
 // When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
 // then records when the Pruner should revisit that grant.
@@ -65,7 +65,7 @@ func (rt *Pruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue])
 	return row, row.Content.Iss != "" && !row.IsActiveOrPaused() && expiredFor >= rt.Keep, nil
 }
 
-// dropOld returns a stage that walks the rows with a prefix, and removes old grants in batches. The function examine decides
+// dropOld returns a stage that walks the rows with a prefix, and removes old grants in batches. The "examine" callback decides
 // whether a grant is old.
 func (rt *Pruner) dropOld(prefix string,
 	examine func(context.Context, rows.KeyValue[rows.RawValue]) (rows.Grant, bool, error)) storewalk.Stage {

@@ -48,9 +48,9 @@ func (gs *Service) Revoke(ctx context.Context, requester registry.ID, asHolder b
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), requester, ending) })
 }
 
-// commitAgain rewrites the row of an ended grant in a shared store, to make sure that the row is replicated. If a commit times
-// out, PostgreSQL makes its data visible even though the synchronous standby may lack it. Only a new write waits for the standby
-// to catch up.
+// commitAgain rewrites the row of an ended grant in a shared store, to make sure that the row is replicated. After a commit times
+// out, PostgreSQL shows the committed data even though the synchronous standby may lack it. Only a new write waits for the
+// standby to catch up.
 func (gs *Service) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
 	if gs.Exclusive {
 		return nil
@@ -64,8 +64,8 @@ func (gs *Service) commitAgain(ctx context.Context, name grant.Name, holder regi
 	})
 }
 
-// checkSuccessor validates the grant that replaces the old one. If the successor is at another vault, the company must check it
-// instead.
+// checkSuccessor validates the grant that replaces the old one. The gate cannot validate a successor at another vault, so the
+// company must do that.
 func (gs *Service) checkSuccessor(ctx context.Context, asHolder bool, ending journal.GrantEnding, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")

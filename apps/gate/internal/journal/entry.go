@@ -124,8 +124,8 @@ func NextAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 	return a.Counter
 }
 
-// QueueEntryWithNextCounter queues an entry with the account's next counter, and returns that counter. The caller holds the account's
-// lock. QueueEntryWithNextCounter writes the account, so the caller must read it again before changing it.
+// QueueEntryWithNextCounter queues an entry with the account's next counter, and returns that counter. The caller holds the
+// account's lock. The call writes the account's row, so the caller must reload the account before changing it.
 func QueueEntryWithNextCounter(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 {
 	if e.Kind != EntryEndGrant {
 		e.Counter = NextAccountCounter(t, holder, now)
@@ -141,8 +141,8 @@ type EntryCollector interface {
 	Collect(entry, jobKey string)
 }
 
-// QueueEntry queues a journal entry. The store's Update call appends the entry to the journal after the commit, before it
-// returns. QueueEntry does nothing during a replay or a restore, where the transaction is not an EntryCollector.
+// QueueEntry queues a journal entry. The store's Update call appends the entry to the journal between committing and returning.
+// QueueEntry does nothing during a replay or a restore, where the transaction is not an EntryCollector.
 func QueueEntry(t *rows.Txn, e Entry) {
 	tx, ok := t.Tx.(EntryCollector)
 	if !ok {

@@ -14,8 +14,8 @@ import (
 // This file remembers why the last fetch from each registry failed. A result that the resolver serves from its cache does not
 // include that cause.
 
-// ErrLogNotInTrustFile means that the gate's trust file lacks a registry's current log. It has the same Reason as an outage, so that
-// clients do not conclude that their grants have ended.
+// ErrLogNotInTrustFile means that the gate's trust file lacks a registry's current log. The error has the same Reason as an
+// outage, so that clients do not conclude that their grants have ended.
 var ErrLogNotInTrustFile = &grant.Error{Reason: grant.CountryUnreachable, RetryAfter: 5 * time.Second,
 	Detail: "the vault's trust file lacks the registry's current log: its provider must install the new trust file"}
 

@@ -61,7 +61,7 @@ func (s *IssuerSelector) ForRequest(r *http.Request) Issuer {
 	switch {
 	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // metadata only: a proxy that rewrites Host must not slow every request
+	case isMetadata && chosen.host != host: // only for metadata, or a proxy that rewrites Host would slow every request
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)
@@ -71,8 +71,8 @@ func (s *IssuerSelector) ForRequest(r *http.Request) Issuer {
 	return chooseIssuer(s.served(), host, path)
 }
 
-// chooseIssuer picks the best issuer for a request. In order of priority, it prefers an issuer that covers the path, one that
-// matches the host, one with a longer base path, and the current issuer.
+// chooseIssuer picks the best issuer for a request. The criteria, in order of priority, are: the issuer covers the path, it
+// matches the host, it has a longer base path, and it is the current issuer.
 func chooseIssuer(served []Issuer, host, path string) Issuer {
 	present := served[0]
 	if len(served) == 1 || !served[1].ServesPath(path) {
@@ -134,7 +134,8 @@ func (s *IssuerSelector) recheck(ctx context.Context, cause string) {
 		return
 	}
 
-	// Reuse an earlier lookup only if the same address triggered it. Any other lookup may have run just before the URL changed.
+	// Reuse an earlier lookup only if the same address triggered it. A lookup for another address may have run just before the
+	// URL changed.
 	next := s.rechecked.Add(issuerRecheckEvery)
 	sameCause := cause == s.cause && arrived.Before(next)
 	if sameCause || s.rechecked.After(arrived) {

@@ -54,7 +54,7 @@ type ResolvedRecord struct {
 
 	log   string // the origin of the log that proved the record
 	mark  []byte // the record's summary, from resolver.Resolver.Mark
-	since []byte // the earlier log's summary, against which the record was checked
+	since []byte // the record's summary in the earlier log; the record was checked against it
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 	Missing    bool // the registry lacks a record that this provider's gates once verified
@@ -82,8 +82,8 @@ func (p *ResolvedRecord) IsRegistryUnreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.Missing
 }
 
-// IsLastChangeFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it,
-// in case a thief has made it with a stolen key.
+// IsLastChangeFinal reports whether the record's newest change is permanent. The owner can undo a change for some days, in case a
+// thief made the change with a stolen key.
 func (p *ResolvedRecord) IsLastChangeFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
@@ -129,7 +129,7 @@ type Resolver struct {
 	turns <-chan time.Time // rate-limits the lookups of store walks; each lookup consumes one tick
 }
 
-// erasedSeq is the version given to an erased record, which has no version of its own and must compare as newer than any other.
+// erasedSeq stands in for the version of an erased record, which has none. It compares as newer than any real version.
 const erasedSeq = 1 << 62
 
 // parsedCacheSize is the capacity of the cache of parsed records.
@@ -245,8 +245,8 @@ func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID
 	})
 	p = result.(*ResolvedRecord)
 
-	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. Do so even if the
-	// record is deactivated, because the newer version shows that a recovery has undone the deactivation. An erased record stays
+	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. That applies even to
+	// a deactivated record: the account's newer version shows that a recovery has undone the deactivation. An erased record stays
 	// gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
 		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
@@ -254,16 +254,16 @@ func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID
 	return p
 }
 
-// RefreshIfEpochBelow makes sure that the organisation's record has at least the epoch that a grant names. If it is older, the
-// holder has seen a newer record, so RefreshIfEpochBelow fetches the newest from the registry. If that fails, it returns the
-// organisation as unproved. The stale record must not be used, because the gate would then wrongly reject a new grant as issued
-// to a different owner.
+// RefreshIfEpochBelow makes sure that the organisation's record has at least the epoch that a grant names. A lower epoch means
+// that the holder has seen a newer record, so RefreshIfEpochBelow fetches the newest record from the registry. If the fetch
+// fails, the organisation is returned as unproved. With the stale record, the gate would wrongly reject a new grant as issued to
+// a different owner.
 func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *ResolvedRecord, epoch uint64) *ResolvedRecord {
 	if organisation.Record == nil || organisation.Epoch >= epoch {
 		return organisation
 	}
 
-	// Concurrent requests share one query. Any holder can trigger it, so it is charged to the rechecks rate limit.
+	// Concurrent requests share one query. Any holder can trigger the query, so it is charged to the rate limit ps.rechecks.
 	result, _, _ := ps.refreshes.Do("epoch "+string(organisation.ID), func() (any, error) {
 		unknown := &ResolvedRecord{ID: organisation.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, organisation.ID, 0)}}
 		var everybody limit.Source
@@ -295,7 +295,7 @@ func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, skipCac
 }
 
 // find queries the underlying resolver. It saves the record's keys in the store if they have changed, or if the stored proof is
-// older than the new one by storeEvery or more.
+// at least storeEvery older than the new one.
 func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *ResolvedRecord {
 	p := &ResolvedRecord{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)

@@ -77,8 +77,8 @@ func (pv *Provider) NowLowerBound() time.Time {
 	return p.asOf
 }
 
-// NowUpperBound returns the later of the gate's clock and the time of the provider's last registry proof. Trash retention starts at
-// this time, so a slow clock cannot shorten it.
+// NowUpperBound returns the later of two times: the gate's clock, and the time of the provider's last registry proof. Trash
+// retention starts at the returned time, so a slow clock cannot shorten the retention.
 func (pv *Provider) NowUpperBound() time.Time {
 	now := pv.Now()
 	if p := pv.LastProvedRecord(); p != nil && p.asOf.After(now) {

@@ -14,8 +14,10 @@ import (
 
 // This file compares a record with the version stored in its account, in case the registry has been restored since. A restore
 // makes sequence numbers unreliable: a thief's updates can reuse a lost number, and the owner's repair may have a lower number
-// than the lost change. The account therefore stores the resolver's summary of the record (resolver.Resolver.Mark). Once any of
-// the provider's gates has verified a change, all of them reject a record that lacks that change.
+// than the lost change.
+//
+// The account therefore stores the resolver's summary of the record (resolver.Resolver.Mark). Once one of the provider's gates
+// has verified a change, all its gates reject any version of the record without that change.
 
 // lostChange returns the error for clients when a registry restore has lost a change to a record, and the record's owner has not
 // yet made the change again.
@@ -25,8 +27,8 @@ func lostChange(id registry.ID) *grant.Error {
 
 // resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
 func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) (*resolver.Result, error) {
-	// The deadline applies only to the resolver. When it expires, the resolver returns its last proof, and there must still be
-	// time to check that proof against the store.
+	// The deadline applies only to the resolver. When the deadline passes, the resolver returns its last proof, and there must
+	// still be time to check that proof against the store.
 	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 
