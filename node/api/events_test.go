@@ -289,7 +289,7 @@ func TestLiveEventStreamSendsHeartbeatsAndNewEvents(t *testing.T) {
 }
 
 // A node that has lost contact with its leader must end its streams instead of sending heartbeats. A heartbeat implies that there
-// are no new events, which that node cannot know.
+// are no new events. Without a leader, the node cannot know whether that is true.
 func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -412,8 +412,8 @@ func (w lineCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// A stream that is waiting for events must retain neither its last page, here about 30 KiB, nor a buffer. The test is not
-// parallel, because it measures the memory of the process.
+// A stream that is waiting for events must not retain a buffer or its last page. In this test, a page has about 30 KiB. The test
+// is not parallel, because it measures the memory of the process.
 func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = time.Hour }})
@@ -460,7 +460,7 @@ func TestLaggingStreamEndsWhenServerCloses(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		f.passports(300) // more than fit into a buffer
+		f.passports(300) // their events do not fit into one buffer
 		f.Close()
 		if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
 			t.Errorf("%d events after Close, of %d bytes, want one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))

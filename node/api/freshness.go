@@ -12,10 +12,10 @@ import (
 // This file implements the read barrier, which delays or rejects a read until this node's state is as fresh as the client
 // requires.
 
-// ReadBarrier waits until this node's state satisfies f, and returns the freshness headers. Call it before the lookup.
-// Each wait, for min_index and for the leader, takes at most wire.MaxWait.
+// ReadBarrier waits until this node's state satisfies f, and returns the freshness headers. Call it before the lookup. It may
+// wait twice: for min_index and for the leader. Each wait takes at most wire.MaxWait.
 //
-// The error's kind is Unavailable, or Conflict if a restore from a backup has lost the Raft entry at min_index.
+// The error's kind is Conflict if a restore from a backup has lost the Raft entry at min_index, and Unavailable otherwise.
 func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness) (lookup.AsOf, error) {
 	if f.MinIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
@@ -40,8 +40,9 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness
 
 // bounded returns the freshness headers for a bounded read, or rejects the read.
 //
-// The data's age is read twice: for the cluster's check, and then for the header. The clock may jump in between, or the process
-// may be paused. So the second reading is checked too, and the header never shows an age above the bound.
+// The data's age is read twice: first by CheckBoundedRead, and then for the header. Between the two readings, the clock may jump
+// or the process may be paused. The second reading is therefore checked too, so that the header never shows an age above the
+// bound.
 func (s *localState) bounded() (lookup.AsOf, error) {
 	if err := s.cluster.CheckBoundedRead(); err != nil {
 		return lookup.AsOf{}, err
@@ -65,8 +66,8 @@ func (s *localState) linearizable(ctx context.Context) (lookup.AsOf, error) {
 	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(0, true), Sealed: s.sealedValue()}, nil
 }
 
-// justStarted reports whether this node has yet to hear from a leader after starting. That usually takes less than a second.
-// Meanwhile, a bounded read is served as a linearizable read instead of being refused.
+// justStarted reports whether this node has not heard from a leader since it started. The first contact usually takes less than a
+// second. Until then, the node serves a bounded read as a linearizable read instead of refusing it.
 func (s *localState) justStarted() bool {
 	_, heard := s.cluster.Staleness()
 	return !heard

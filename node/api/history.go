@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// recordHandlers serve the reads that a registry node offers and a resolver does not: a record's history, the list of
-// organisations, and a holder's private data.
+// recordHandlers serve a record's history, the list of organisations, and a holder's private data. Only a registry node offers
+// these reads. A resolver does not.
 type recordHandlers struct{ *localState }
 
 // history handles GET /v1/records/{did}/operations. It returns all accepted operations, oldest first, including those that a key

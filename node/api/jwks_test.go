@@ -21,7 +21,7 @@ import (
 
 func jwksPath(id registry.ID) string { return wire.RecordPath(id) + wire.SuffixJWKS }
 
-// wantKeys parses a JWK Set with an independent library, and checks that it has exactly the given keys, which belong to owner.
+// wantKeys parses a JWK Set with an independent library. It checks that the set has exactly the given keys of owner.
 func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	t.Helper()
 	var set jose.JSONWebKeySet

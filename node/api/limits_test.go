@@ -21,7 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// All clients behind a proxy count as one address unless trusted-proxies lists the proxy. The server log warns of this once.
+// All clients behind a proxy count as one address unless the setting "trusted-proxies" lists the proxy. The node logs one warning
+// about an unlisted proxy.
 func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -92,8 +93,8 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 	})
 }
 
-// Requests for the metrics have their own rate limit, separate from the address's other requests, so that monitoring keeps
-// working.
+// Requests for the metrics have their own rate limit, so that monitoring keeps working when the address has used up its ordinary
+// limit.
 func TestMetricsScrapesHaveSeparateRateLimit(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -87,8 +87,8 @@ func TestCursorErrorIdentifiesHeaderOrParameter(t *testing.T) {
 	})
 }
 
-// Instead of a temporary error, an EventSource gets a stream that ends at once. A browser does not reconnect after an error
-// status, but does after a stream has ended.
+// Instead of a temporary error, an EventSource gets a stream that ends at once. A browser reconnects after a stream has ended,
+// but not after an error status.
 func TestEventSourceIsToldToRetryDuringOutage(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

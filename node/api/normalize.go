@@ -30,8 +30,8 @@ func normalize(body []byte) []byte {
 	return slices.Concat(body[:end-len(quoted)], low, body[end:])
 }
 
-// findMember returns the value of a JSON object's member, and the offset at which that value ends. The value is nil if the
-// object lacks the member, or is malformed before it.
+// findMember returns the value of a JSON object's member, and the offset at which that value ends. The value is nil if the object
+// lacks the member, or if a syntax error precedes the member.
 func findMember(object []byte, name string) (value jsontext.Value, end int) {
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true)) // avoids allocations
 	if _, err := decoder.ReadToken(); err != nil {

@@ -108,7 +108,7 @@ var withBundle = map[string]state.CommandType{
 	wire.PathDepartures: state.DepartureCommand,
 }
 
-// submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
+// submitWithBundle submits a statement that comes with a bundle. Each KiB counts as one request towards the client's rate limit,
 // because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}
@@ -132,8 +132,8 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// parse parses a signed object and verifies its signature. At most one call per CPU runs at a time. A bad signature is recorded
-// but not returned, because other errors take precedence: Cluster.Submit rejects the object later.
+// parse parses a signed object and verifies its signature. At most one call per CPU runs at a time. parse records a bad signature
+// but returns no error for it, because other errors take precedence. Cluster.Submit rejects the object later.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
 		parsed := s.config.ExpectWrite()
@@ -166,14 +166,15 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 	return result, err
 }
 
-// overLimit returns the result for an operation that creates a record, from an address that has reached its creation limit.
+// overLimit returns the result of an operation that would create a record, when the client's address has reached its creation
+// limit.
 //
 // The result is not always limitErr (429). The API checks the limit last, so a creation that is invalid, or that repeats an
 // earlier one, must get its usual response. Only a creation that would succeed gets limitErr.
 //
-// The node cannot submit the operation to see whether it succeeds, because that would create the record. So it predicts the
-// leader's result from its own state. It first catches up with the leader, because a lagging node could wrongly reject the
-// operation.
+// The node cannot submit the operation to see whether it succeeds, because that would create the record. Instead, the node
+// predicts the leader's result from its own state. It first catches up with the leader, because a lagging node could wrongly
+// reject the operation.
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")

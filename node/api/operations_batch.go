@@ -113,7 +113,7 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	return nil
 }
 
-// highestCursor returns the highest Raft index among the results. A node that has applied it has all writes of the batch.
+// highestCursor returns the highest Raft index among the results. A node that has applied that index has all writes of the batch.
 func highestCursor(items []*batchItem) (index wire.Cursor) {
 	for _, item := range items {
 		if at := cursorOf(item.result); index.Before(at) {
@@ -209,8 +209,8 @@ func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Ope
 	return op, nil, nil
 }
 
-// submitItem submits one line, and stores the result in item. It first waits for the preceding line for the same identifier.
-// A panic becomes the error of the line: outside the handler's goroutine, it would end the process.
+// submitItem submits one line, and stores the result in item. It first waits for the preceding line with the same identifier. It
+// turns a panic into the line's error, because a panic outside the handler's goroutine would end the process.
 func (s *writeHandlers) submitItem(r *http.Request, item *batchItem, place placeLine, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -156,8 +156,8 @@ func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	return c
 }
 
-// Responses that the client never reads must stay within the memory budget, and must not use up other addresses' share. The
-// server drops these responses after the write timeout.
+// Responses that a client never reads must stay within the memory budget, and must leave memory for other addresses. The server
+// drops these responses after the write timeout.
 func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

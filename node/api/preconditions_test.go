@@ -146,8 +146,8 @@ func TestStatus412IdentifiesFailedHeader(t *testing.T) {
 	})
 }
 
-// A write with If-Match is rejected, because the write routes have no ETag. An operation's "prev" member already makes the write
-// conditional.
+// A write with If-Match is rejected, because the write routes have no ETag. Clients do not need the header: an operation's "prev"
+// member already makes the write conditional.
 func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

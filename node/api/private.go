@@ -15,11 +15,11 @@ import (
 // strand itself, with its salt, is a separate SD-JWT disclosure.
 
 // paramEarlier is the query parameter that adds the disclosures of the passport's earlier versions to the response. The holder
-// needs them because a key recovery can undo recent changes, which restores an earlier version.
+// needs these disclosures, because a key recovery can restore an earlier version.
 const paramEarlier = "earlier"
 
-// private handles POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
-// private ones. The body is a request signed by the holder (registry.Ask). The response is never cached.
+// private handles POST /v1/records/{did}/private. It returns all strands of a passport to the holder, including the private ones.
+// The body is a request signed by the holder (registry.Ask). The response is never cached.
 func (s recordHandlers) private(c *echo.Context) error {
 	id, err := lookup.ParseIDParam(c)
 	if err != nil {
@@ -50,8 +50,8 @@ func (s recordHandlers) private(c *echo.Context) error {
 		return s.noPolicy()
 	}
 
-	// Validate the request's age against this node's clock, not s.Now(). s.Now() follows the time of the newest entry, which
-	// never decreases, and so can be far ahead of the holder's clock.
+	// Validate the request's age against this node's clock, not s.Now(). The result of s.Now() can be far ahead of the holder's
+	// clock, because it follows the time of the newest entry, and entry times never decrease.
 	v, err := s.state.RecordWithPrivateStrands(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
 		return at.SetHeadersIfNotFound(c, err)

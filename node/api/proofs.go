@@ -35,9 +35,9 @@ var (
 	valuePartialTile = []string{"public, max-age=60"}
 )
 
-// logPrefixes are the routes under which the current log is served. It is served at the root, and also at the path in its origin
-// (the log's name), where C2SP tlog-tiles clients expect it. For registry.example/fr that path is /fr. A restore from a backup
-// starts a new log, whose origin ends in the timeline number: registry.example/fr/1795000000000.
+// logPrefixes are the routes under which the current log is served. One is the root. The others match the path of the log's
+// origin (its name), where C2SP tlog-tiles clients expect the log. For registry.example/fr that path is /fr. A restore from a
+// backup starts a new log, whose origin ends in the timeline number: registry.example/fr/1795000000000.
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".
@@ -217,8 +217,8 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 		return err
 	}
 
-	// With sealed=true, wait until the whole log is published, and not just the subject's entries. The hash does not identify
-	// those entries, and waiting for only them would reveal when a private strand changes.
+	// With sealed=true, wait until the whole log is published, and not just the subject's entries. The subject's hash does not
+	// identify those entries. Waiting for only those entries would also reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextLogPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
@@ -228,11 +228,11 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 // prover builds a bundle. It calls step for each entry that it reads, and stops if step returns an error.
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
-// bundle sends the bundle that the prover builds. Most bundles are short, and are built at once. A bundle that turns out to be
-// long is built again as a lookup.ThrottledPage, which waits in a queue, and pauses while the machine is overloaded.
+// bundle sends the bundle that the prover builds. Most bundles are short, and are built at once. If a bundle turns out to be
+// long, it is built again as a lookup.ThrottledPage. Such a page waits in a queue, and pauses while the machine is overloaded.
 //
-// If the query has sealed=true, this method first waits for the published log to reach the size that the callback "needed"
-// returns.
+// The callback "needed" returns a log size. If the query has sealed=true, this method first waits for the published log to reach
+// that size.
 func (s proofHandlers) bundle(
 	c *echo.Context, q url.Values, fresh lookup.RequiredFreshness, needed func() (uint64, error), prove prover,
 ) error {

@@ -34,8 +34,8 @@ func (f *fixture) trust() *proof.Trust {
 	return trust
 }
 
-// verifyBundle fetches the bundle at path, and verifies its proofs.
-// known supplies what earlier bundles have proved, and may be nil.
+// verifyBundle fetches the bundle at path, and verifies its proofs. The argument "known" supplies what earlier bundles have
+// proved, and may be nil.
 func (f *fixture) verifyBundle(trust *proof.Trust, path string, known proof.Known) *proof.Answer {
 	f.Helper()
 	b, err := proof.ParseBundle(f.get(path).want(f, 200).body)

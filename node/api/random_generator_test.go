@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// generator generates the requests of TestAPIMatchesOpenAPIForRandomRequests. It uses the identifiers of a registry that holds records in every
-// state, so that many requests succeed.
+// generator generates the requests of TestAPIMatchesOpenAPIForRandomRequests. So that many requests succeed, it uses the
+// identifiers of existing records. The registry holds records in every state.
 type generator struct {
 	f        *fixture
 	contract *contract
@@ -162,7 +162,7 @@ func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
 	return text
 }
 
-// validPayload returns a payload that the registry may accept now, and the key that must sign it. schema describes
+// validPayload returns a payload that the registry may accept now, and the key that must sign it. The argument "schema" describes
 // the payload.
 func (g *generator) validPayload(rng *rand.Rand, p *party, typ string, schema *jsonschema.Schema) (payload any, key jws.PrivateKey, kid string) {
 	now := time.Now().Unix()
@@ -190,7 +190,7 @@ func (g *generator) validPayload(rng *rand.Rand, p *party, typ string, schema *j
 		return content, g.provider.signer, string(g.provider.id) + "#sign-1"
 	}
 
-	// An operation is an update on top of the current head, which earlier requests may have moved.
+	// The operation must build on the record's current head. Earlier requests may have changed that head.
 	v, err := g.f.store.Record(p.id)
 	if err != nil {
 		g.f.Fatal(err)

@@ -19,9 +19,9 @@ import (
 
 var randomSeed = flag.Uint64("seed", 1, "make the random requests of this seed")
 
-// TestAPIMatchesOpenAPIForRandomRequests generates valid and invalid requests from openapi.yaml, and checks the responses against that file. The
-// server must reject every request that the file forbids, and must not reject an allowed request as malformed. The test continues
-// until each operation has succeeded once.
+// TestAPIMatchesOpenAPIForRandomRequests generates valid and invalid requests from openapi.yaml, and checks the responses against
+// that file. The server must reject every request that the file forbids, and must not reject an allowed request as malformed. The
+// test continues until each operation has succeeded once.
 func TestAPIMatchesOpenAPIForRandomRequests(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 500) })
@@ -177,8 +177,8 @@ func (r *request) violation(c *contract) error {
 	return nil
 }
 
-// bodyViolation returns an error if the request body violates openapi.yaml. options holds the query's options, which the body
-// must not repeat.
+// bodyViolation returns an error if the request body violates openapi.yaml. The argument "options" holds the query's options. The
+// body must not repeat them.
 func (r *request) bodyViolation(options map[string]any) error {
 	if r.op.bodyOptional && len(r.body) == 0 {
 		return nil

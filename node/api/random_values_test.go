@@ -163,7 +163,7 @@ func valueOr(n *int, other int) int {
 	return *n
 }
 
-// bound returns n, which is a schema's minimum or maximum. If n is nil, it returns the default, "other".
+// bound returns n, which is a schema's minimum or maximum. If n is nil, it returns the argument "other".
 func bound(n *big.Rat, other int64) int64 {
 	if n == nil {
 		return other

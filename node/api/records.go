@@ -71,7 +71,7 @@ func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
 	return (*lookup.Batch).RenderInChunks, nil
 }
 
-// nodeCacheIdleTime is how long a node caches a response that is not requested again. Every garbage collection scans every entry,
-// so keeping an idle entry soon costs more than rendering it again. Random lookups in a large registry would fill the cache with
-// idle entries.
+// nodeCacheIdleTime is how long a node caches a response that is not requested again. Every garbage collection scans the whole
+// cache, so keeping an idle response soon costs more than rendering it again. Without this limit, random lookups in a large
+// registry would fill the cache with idle responses.
 const nodeCacheIdleTime = 30 * time.Second

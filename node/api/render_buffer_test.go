@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Neither a cached response nor one that is being sent may share its buffer with another request.
+// A response must not share its buffer with another request, either while it is cached or while it is being sent.
 func TestConcurrentLookupsDoNotShareResponseBuffers(t *testing.T) {
 	t.Parallel()
 	for name, cacheBytes := range map[string]int64{"cached": 0, "uncached": -1} {

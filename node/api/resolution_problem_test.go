@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// decodeProblem decodes a problem document. It checks that the document also has the members of a resolution or dereferencing
-// result if and only if it came from the DID Resolution route.
+// decodeProblem decodes a problem document. A document from the DID Resolution route must also have the members of a resolution
+// or dereferencing result. A document from any other route must not have them.
 func (a answer) decodeProblem(t testing.TB) wire.Problem {
 	t.Helper()
 	var body struct {

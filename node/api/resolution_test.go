@@ -158,8 +158,8 @@ func TestResolutionErrorsMatchSpecification(t *testing.T) {
 		holder, _ := f.passport()
 		id := string(holder.id)
 
-		// An identifier has 69 characters, of which the first 13 are "did:dcann:zz:". Replacing the last 52 gives one
-		// that is well-formed but unknown.
+		// An identifier has 69 characters, of which the first 13 are "did:dcann:zz:". Replacing the last 52 characters gives a
+		// well-formed but unknown identifier.
 		unknown := id[:len(id)-52] + strings.Repeat("a", 52)
 		if _, err := registry.ParseID(unknown); err != nil {
 			t.Fatal(err)

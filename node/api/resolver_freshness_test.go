@@ -123,8 +123,8 @@ func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 			})
 		}
 
-		// The following lookups must not queue behind the waiting fetches. The failure of those fetches must not open the circuit
-		// breaker for these lookups either.
+		// The following lookups must not queue behind the waiting fetches. When those fetches fail, the circuit breaker must stay
+		// closed for these lookups.
 		for _, holder := range changed[:15] {
 			time.Sleep(time.Second)
 			began := time.Now()

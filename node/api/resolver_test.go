@@ -82,8 +82,8 @@ const (
 // noMissLimit lets a client make any number of lookups that miss the resolver's cache.
 const noMissLimit = -1
 
-// newTwoCountries starts both registries and the resolver. misses is the resolver's MissesPerSecond.
-// The home country is zz, and the one abroad is xb.
+// newTwoCountries starts both registries and the resolver. The argument "misses" is the resolver's MissesPerSecond. The home
+// country is zz, and the one abroad is xb.
 func newTwoCountries(t *testing.T, misses int) *twoCountries {
 	const backoff = false
 	return startTwoCountries(t, misses, backoff)
@@ -571,8 +571,8 @@ func TestPassportCanMoveAbroadUsingHTTP(t *testing.T) {
 	})
 }
 
-// A company needs a closed provider's last endpoints to reach the provider's gate, where it fetches the grants that replace its
-// old grants.
+// A company needs a closed provider's last endpoints to reach the provider's gate. There, the company fetches replacements for
+// its old grants.
 func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -590,7 +590,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 }
 
 // A deactivation without finalAt tells a company to delete data. The resolver may therefore remove finalAt only when it has a
-// newer proof, and never just because finalAt has passed on its own clock.
+// newer proof. It is not enough that finalAt has passed on the resolver's own clock.
 func TestDeactivationIsNotFinalWithoutNewerProof(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -33,7 +33,7 @@ func TestTermsPageMatchesJSONLDContext(t *testing.T) {
 		}
 		decode(t, file.body, &served)
 
-		// The last item of a document's @context defines our own terms. The context file must have each of them.
+		// The last item of a document's @context defines DCANN's own terms. The context file must have each of them.
 		for name, context := range map[string]string{"application/did": wire.ContextDID, "application/did+ld+json": wire.ContextLD} {
 			var items []any
 			if err := json.Unmarshal([]byte(context), &items); err != nil {

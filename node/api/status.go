@@ -34,7 +34,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 	}
 
 	s.AsOf().SetHeaders(c.Response().Header())
-	restorePending := s.restorePending() // read first, so that "false" is never sent with the pre-restore log
+	restorePending := s.restorePending() // read first, so that false is never paired with the log from before a restore
 	var timeline *wire.Timeline
 	if i := s.state.Timelines().Current(); i.Number > 0 {
 		timeline = &wire.Timeline{Epoch: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}

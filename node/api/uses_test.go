@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An organisation's use is accredited only if the record listed it at the last accreditation, and only while the organisation's
-// name is the accredited one.
+// A use is accredited only if the organisation's record listed it at the last accreditation. The organisation must also still
+// have the name that was accredited.
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withholds reports whether searches omit a record. Lookups and bundles must still return the record. If they failed, a resolver
-// would assume an outage, and keep serving the copy that it cached before the organisation was suspended.
+// withholds reports whether searches omit a record. Lookups and bundles must still return the record. If those requests failed, a
+// resolver would assume an outage. It would then keep serving its cached copy from before the organisation's suspension.
 func (s *localState) withholds(v *view.Record) bool {
 	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false

@@ -408,7 +408,7 @@ func TestPanicInBatchFailsOnlyItsLine(t *testing.T) {
 			}
 		}
 
-		// In each batch, the first line panics. The second, "hello", must still get its usual 400.
+		// In each batch, the first line panics. The second line, "hello", must still get its usual 400.
 		cl.submit = func() (state.Result, error) { panic("secret of raft") }
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n%q\n", p.sign(nil).Bytes(), "hello"), "X-Request-Id", "writes").want(t, http.StatusOK)
 		lines := ndjson[wire.BatchLine](t, a.body)

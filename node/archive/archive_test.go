@@ -229,7 +229,7 @@ func TestPackageCommentExampleMatchesRealArchive(t *testing.T) {
 	}
 }
 
-// New refuses a directory or a header that the archive format cannot hold.
+// NewSourceDir refuses a directory or a header that the archive format cannot hold.
 func TestNewRejectsInvalidDirectoryOrHeader(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

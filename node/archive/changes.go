@@ -42,7 +42,7 @@ type ChangeFileHeader struct {
 	After     uint64    `json:"after"`     // the file applies on top of a state at this Raft index
 	Index     uint64    `json:"index"`     // Raft index of the last entry, or After if there are no entries
 	Term      uint64    `json:"term"`      // Raft term at Index
-	StateHash string    `json:"stateHash"` // hexadecimal, at Index
+	StateHash string    `json:"stateHash"` // the state hash at Index, in hexadecimal
 	Created   time.Time `json:"created"`
 
 	// Stale is false only if the node confirmed that it had applied every acknowledged write.
@@ -95,10 +95,11 @@ func writeBlock(w io.Writer, data []byte) error {
 	return err
 }
 
-// ReadChangeFile reads a change file to its end, and verifies it. If visit is not nil, it is called with each entry, and may retain
-// it. The checksum is verified only after the last entry, so a caller that cannot undo its work should read the file twice.
+// ReadChangeFile reads a change file to its end, and verifies it. If visit is not nil, it is called with each entry, and may
+// retain the entry. The checksum is verified only after the last entry, so a caller that cannot undo its work should read the
+// file twice.
 //
-// The error is a *DamagedError if the stream is not a complete change file. Otherwise it is the error from r or visit.
+// The error is a *DamagedError if the stream is not a complete change file. Any other error comes from r or visit.
 func ReadChangeFile(r io.Reader, visit func(state.Entry) error) (ChangeFileHeader, error) {
 	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
 	h, err := in.header()

@@ -51,5 +51,5 @@
 //     configuration and 0 for a batch of commands; and a block with its data. Raft's own entries are left out.
 //   - 32 bytes: SHA-256 of all bytes before.
 //
-// Start reading at Header (header.go); source.go writes, receiver.go reads.
+// Start reading at Header (header.go). The code in source.go writes an archive, and the code in receiver.go reads one.
 package archive

@@ -49,7 +49,7 @@ type Header struct {
 	Index              uint64    `json:"index"`         // Raft index of the last applied entry
 	Term               uint64    `json:"term"`          // Raft term of that entry
 	Position           uint64    `json:"position"`      // next position in the registry's log
-	StateHash          string    `json:"stateHash"`     // hexadecimal, at Index
+	StateHash          string    `json:"stateHash"`     // the state hash at Index, in hexadecimal
 	Configuration      []byte    `json:"configuration"` // encoded Raft configuration
 	ConfigurationIndex uint64    `json:"configurationIndex"`
 	Created            time.Time `json:"created"` // UTC
@@ -63,7 +63,7 @@ type Header struct {
 	// if there is none.
 	Published string `json:"published,omitzero"`
 
-	Files []File `json:"files"` // sorted by name; set by New
+	Files []File `json:"files"` // sorted by name; set by NewSourceDir
 }
 
 // unknownAge represents a zero Header.AsOf in the JSON. The zero time itself is unsuitable: the encoder would omit it, so the
@@ -83,7 +83,8 @@ func (h *Header) ContentSize() (sum int64) {
 	return sum
 }
 
-// framingSize returns the size of the archive without its files, in bytes. encoded is the size of the header's JSON.
+// framingSize returns the size of the archive without its files, in bytes. The argument "encoded" is the size of the header's
+// JSON.
 func (h *Header) framingSize(encoded int) int64 {
 	return int64(prefixLen+encoded+sumLen) + int64(len(h.Files)+1)*int64(sumLen)
 }
@@ -249,8 +250,8 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// intactError reports a file that is undamaged, but from a newer release or of the wrong type. It unwraps to a *DamagedError,
-// like the error for any other unreadable stream, but its message does not say "damaged".
+// intactError reports a file that is undamaged, but from a newer release or of the wrong type. Its message does not say
+// "damaged". Like the error for any other unreadable stream, it unwraps to a *DamagedError.
 type intactError struct{ cause *DamagedError }
 
 func (e intactError) Error() string { return e.cause.Detail }

@@ -61,8 +61,8 @@ func TestDamageErrorIncludesFileAndOffset(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 
-	// "second file" is the content of MANIFEST-000002 in sampleFiles, and has 11 bytes. A checksum of 32 bytes follows
-	// each file, and another ends the archive.
+	// In sampleFiles, MANIFEST-000002 holds the 11 bytes "second file". A checksum of 32 bytes follows each file, and another
+	// checksum ends the archive.
 	at := bytes.Index(b, []byte("second file"))
 	c := bytes.Clone(b)
 	c[at+3] ^= 1

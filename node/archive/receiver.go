@@ -19,16 +19,16 @@ type ReceiveLimits struct {
 	Reserve uint64 // bytes that must stay free, if the file system reports free space
 }
 
-// Receive reads an archive from r, to the end of r, and unpacks it to dir. dir must not exist, and its parent must. Only one
-// receiver at a time may work on a dir.
+// Receive reads an archive from r, to the end of r, and unpacks it to dir. That directory must not exist yet, but its parent must
+// exist. Only one receiver at a time may work on a dir.
 //
 // When Receive returns nil, dir is complete and synced. After an error, dir does not exist. After a crash, dir is complete or
 // does not exist. Receive unpacks the files in dir + ".partial", and renames that directory at the end. If a crash leaves the
 // partial directory behind, the next Receive to dir removes it.
 //
-// progress, unless nil, is called about once a mebibyte, with the bytes done and the size of the archive.
+// The callback "progress" may be nil. It is called about once a mebibyte, with the bytes done and the size of the archive.
 //
-// The error is a *DamagedError if the stream is not a valid archive. Otherwise it wraps the error of r or of the disk, or says
+// The error is a *DamagedError if the stream is not a valid archive. Any other error wraps the error of r or of the disk, or says
 // that the limits were exceeded.
 func Receive(fs vfs.FS, r io.Reader, dir string, limit ReceiveLimits, progress func(done, total int64)) (Header, error) {
 	rec := NewReceiver(fs, dir, limit, progress)
@@ -72,8 +72,8 @@ type Receiver struct {
 	archiveHash hash.Hash // of the whole stream
 	fileHash    hash.Hash // of the current file
 
-	// scratch holds a copy of the bytes to write. vfs.File.Write may modify its argument, but an io.Writer such as Receiver must
-	// not modify its caller's bytes.
+	// scratch holds a copy of the bytes to write. The copy is needed because vfs.File.Write may modify its argument. Receiver is
+	// an io.Writer, and so must not modify its caller's bytes.
 	scratch []byte
 
 	made   bool // the temporary directory has been created, so remove must delete it
@@ -165,7 +165,7 @@ func (r *Receiver) writeContent(p []byte) (int, error) {
 	return n, nil
 }
 
-// collect starts a field of n bytes. f is called with the field once it is complete.
+// collect starts a field of n bytes. Once the field is complete, it is passed to f.
 func (r *Receiver) collect(n int, f func(field []byte) error) {
 	r.need = n
 	r.next = f

@@ -53,7 +53,7 @@ func NewSourceDir(fs vfs.FS, dir string, h Header) (*SourceDir, error) {
 	return &SourceDir{fs: fs, dir: dir, header: h, start: start, size: size}, nil
 }
 
-// Header returns the header of the archive, with Files. The caller must not modify it.
+// Header returns the header of the archive, with Files set. The caller must not modify the header.
 func (s *SourceDir) Header() Header { return s.header }
 
 // Size returns the exact number of bytes that a Reader and WriteTo yield.
@@ -66,7 +66,7 @@ func (s *SourceDir) WriteTo(w io.Writer) (int64, error) {
 	return n, errors.Join(err, r.Close())
 }
 
-// Reader returns a reader of the whole archive. The caller closes it. Not safe for concurrent use.
+// Reader returns a reader of the whole archive. The caller must close the reader, which is not safe for concurrent use.
 func (s *SourceDir) Reader() io.ReadCloser {
 	r := &reader{src: s, pending: s.start, archiveHash: sha256.New(), fileHash: sha256.New()}
 	r.archiveHash.Write(s.start)

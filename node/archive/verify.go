@@ -30,7 +30,7 @@ func ReadHeader(r io.Reader) (Header, error) {
 	return decodeHeader(rest[:length], rest[length:])
 }
 
-// readPart reads exactly length bytes. offset is their position in the stream, for the error message.
+// readPart reads exactly length bytes. The argument "offset" is their position in the stream, for the error message.
 func readPart(r io.Reader, offset int64, length int) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, int64(length)))
 	if err == nil && len(data) < length {

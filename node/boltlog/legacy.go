@@ -10,13 +10,13 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// This file migrates Raft log files from earlier releases. This release keeps Raft's stable-store values (term and vote)
-// together in one checksummed metadata record. Earlier releases use the same buckets and the same encoding of entries, but
-// store each value only under its own key. Some of them also store a summary, which is described at keySummary.
+// This file migrates Raft log files from earlier releases. This release keeps Raft's stable-store values (term and vote) together
+// in one checksummed metadata record. Earlier releases use the same buckets and the same encoding of entries, but store each
+// value only under its own key. Some of those releases also store a summary, which is described at keySummary.
 //
-// An operator may downgrade and upgrade again, and the record in the file is then stale. Bolt's freelist reveals that
-// case: this release always writes a freelist, and earlier releases never do. So a file without a freelist is migrated,
-// even if it has a record.
+// If an operator downgrades and upgrades again, the record in the file is stale. Bolt's freelist reveals that case: this release
+// always writes a freelist, and earlier releases never do. A file without a freelist is therefore migrated, even if it has a
+// record.
 
 // legacyRecord builds the metadata record for a file that was last written by an earlier release. If the file has an up-to-date
 // summary, legacyRecord verifies the log's bounds and the values against that summary.
@@ -69,9 +69,9 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	return r, actual.expect(want)
 }
 
-// Release 0.2.0 writes a summary of the file in each transaction. It holds, big-endian, the transaction ID, the first
-// and the last index, and record.ChecksumsFrom (8 bytes each), then a checksum of the other values (4 bytes). The
-// summary's own checksum follows. Release 0.1.0 writes no checksums at all.
+// Release 0.2.0 writes a summary of the file in each transaction. The summary begins with four big-endian numbers of 8 bytes
+// each: the transaction ID, the first index, the last index and record.ChecksumsFrom. A 4-byte checksum of the other stable-store
+// values follows, and then the summary's own checksum. Release 0.1.0 writes no checksums at all.
 const (
 	keySummary  = "Account"
 	summarySize = 4*8 + 4
@@ -86,7 +86,7 @@ func indexOf(key []byte) uint64 {
 }
 
 // migrate writes the record r into a file that is new, or was last written by an earlier release. It must not write a freelist.
-// If it wrote one and crashed before committing r, the freelist would make the stale record look current.
+// If it wrote one and crashed before committing r, the freelist would make the file's old record look current.
 func migrate(path string, o bbolt.Options, r *record) error {
 	b, err := r.encode()
 	if err != nil {

@@ -22,7 +22,7 @@ func unsynced(mapped int64) *bbolt.Options {
 const sectorSize = 512
 
 // A power failure in the middle of a transaction leaves some of its sectors written, but not the meta page that refers to them.
-// Open must not report that as damage: the log is as it was before the transaction.
+// Open must not report such a file as damaged, because the log is as it was before the transaction.
 func TestTornTransactionLeavesLogReadable(t *testing.T) {
 	t.Parallel()
 	failPower(t, 40)

@@ -17,7 +17,7 @@ import (
 )
 
 // This file detects a wrong wall clock. The leader's clock dates each entry of the registry's log. These timestamps, called
-// registry time, never go backwards. So one entry from a clock that is far ahead would misdate all later entries.
+// registry time, never go backwards. If one entry were dated far ahead, all later entries would be misdated too.
 
 // MaxOffset is the largest tolerated error of a clock.
 const MaxOffset = 5 * time.Second
@@ -26,9 +26,9 @@ const MaxOffset = 5 * time.Second
 // the node needs evidence that its clock is correct.
 const maxGap = 30 * 24 * time.Hour
 
-// noteEvery is how often RecordAgreementWithMajority records that the clock is correct. A step (a jump of the wall clock, as when
-// someone sets it) is measured from the latest such record. If the record were never renewed, NTP's small corrections could add
-// up to more than MaxOffset over weeks, and raise a warning.
+// noteEvery is how often RecordAgreementWithMajority records that the clock is correct. A step is a jump of the wall clock, as
+// when someone sets it. Steps are measured from the latest recorded reading. If that reading were never renewed, NTP's small
+// corrections could add up to more than MaxOffset over weeks, and raise a warning.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
@@ -55,7 +55,7 @@ type Monitor struct {
 	// before Check is called.
 	AutoConfirm func(warning string) bool
 
-	// Event receives a message for the operator when a warning begins or ends. It gets none if AutoConfirm drops the warning. It
+	// Event receives a message for the operator when a warning begins or ends, except for a warning that AutoConfirm drops. Event
 	// must be set before Check is called.
 	Event event.Reporter
 
@@ -75,8 +75,8 @@ type savedState struct {
 	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime when it was last known to be correct; nil if unknown
 	Right  registry.Millis `json:"right"`            // what the wall clock showed when it was last known to be correct
 
-	// Behind is how far the clock was behind the last entry when it was confirmed. The clock may stay that
-	// far behind.
+	// Behind is how far the clock lagged the last entry at the time of the clock's confirmation. The clock may stay that far
+	// behind.
 	Behind time.Duration `json:"behind,omitempty"`
 }
 
@@ -164,7 +164,8 @@ func (w *Monitor) read() (now time.Time, offset time.Duration) {
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
 
-// Values for evaluate's leads parameter. Only a leader is checked for a long gap, so asLeader is the stricter check.
+// Values for the parameter "leads" of Monitor.evaluate. Only a leader is checked for a long gap, so asLeader is the stricter
+// check.
 const (
 	asLeader   = true
 	asFollower = false
@@ -237,8 +238,8 @@ func (w *Monitor) RecordAgreementWithMajority() {
 	w.recordCorrect(now, offset)
 }
 
-// RecordAgreementWithLeader records that the clock agrees with the leader's clock, which is not suspect. That clears a warning
-// about a step or a long gap.
+// RecordAgreementWithLeader records that the clock agrees with a leader whose own clock is not suspect. It clears a warning about
+// a step or a long gap.
 func (w *Monitor) RecordAgreementWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

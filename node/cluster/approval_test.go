@@ -216,7 +216,7 @@ func TestApprovalIsAtomicAcrossLeaderCrash(t *testing.T) {
 	})
 }
 
-// An approval must stay in flight until it is committed, because that keeps its node from winning a later election
+// An approval must stay in flight until it is committed. While the approval is in flight, its node cannot win a later election
 // (TestPendingApprovalPreventsNodeFromBecomingLeader).
 func TestUncommittedApprovalIsCountedAsPending(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -18,10 +18,10 @@ import (
 // Before it returns, Backup reads all rows and compares them with the state's hash, so that a damaged backup never replaces a
 // good one. That takes minutes on a large state.
 //
-// If the node cannot confirm that its state is complete, it returns an error of kind Unavailable: there is no leader, or the node
-// is partitioned or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If allowStale is true,
-// Backup returns the node's state anyway, and the archive header's AsOf says how old it is. Backup always fails on a node that
-// has no data yet, or whose backups are newer than its data.
+// Backup returns an error of kind Unavailable if the node cannot confirm that its state is complete. That happens if there is no
+// leader, or if the node is partitioned or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes.
+// If allowStale is true, Backup returns the node's state anyway, and the archive header's AsOf says how old it is. Backup always
+// fails on a node that has no data yet, or whose backups are newer than its data.
 func (c *Cluster) Backup(ctx context.Context, allowStale bool) (*fsm.StateSnapshot, error) {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return nil, err

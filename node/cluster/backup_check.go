@@ -1,8 +1,8 @@
 package cluster
 
-// This file stops a voter whose backups are newer than its data, as after a disk rollback, from forking the registry's history.
-// Such a voter is put on hold. A sole voter then rejects writes. A voter with peers stays out of Raft until a leader has
-// readmitted it (membership.StartupCheck).
+// This file handles a voter whose backups are newer than its data, as after a disk rollback. Such a voter could fork the
+// registry's history, so it is put on hold. A sole voter then rejects writes. A voter with peers stays out of Raft until a leader
+// has readmitted it (membership.StartupCheck).
 
 import (
 	"context"
@@ -79,9 +79,9 @@ func IsBehindItsBackups(dir, timeline string) bool {
 	return later.Timeline == timeline && len(later.Found) > 0
 }
 
-// CheckNoNewerBackups returns an error if a stopped node would be put on hold at its next start, because its backups are newer
-// than its data. It does not open the Raft log or the state, so it is only a prediction. dir is Config.Dir, and backupNames are the
-// backup files that the node has no record of.
+// CheckNoNewerBackups predicts whether a stopped node would be put on hold at its next start, because its backups are newer than
+// its data. If so, it returns an error. The result is only a prediction, because the function opens neither the Raft log nor the
+// state. dir is Config.Dir, and backupNames are the backup files that the node has no record of.
 func CheckNoNewerBackups(dir, nodeName string, backupNames []string, uptime *lastbackup.UptimeHistory) error {
 	last := uptime.Last()
 	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == nodeName && f.Last > last.Position }
@@ -122,8 +122,8 @@ func (b *backupCheck) isBehind() bool { return b.allowBackup() != nil }
 func (b *backupCheck) holdsVote() bool { return !b.wasSole && b.isBehind() }
 
 // allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback. It
-// returns an error if the node is behind its backups. After a new backup from such a node, retention would delete the backups
-// that have the newer data.
+// returns an error if the node is behind its backups. If such a node made a new backup, retention would delete the backups that
+// have the newer data.
 func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running
@@ -182,8 +182,8 @@ func (c *Cluster) compareAtStart() {
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than its data. backupNames are the
-// files that a backup command has found, and that this node has no record of.
+// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than the voter's data. backupNames
+// are the files that a backup command has found, and that this node has no record of.
 func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	if c.backupCheck.isBehind() {
 		return
@@ -200,7 +200,8 @@ func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	}
 }
 
-// compare puts the node on hold if any of the files is ahead of the node's data. The hold then reports the given error.
+// compare puts the node on hold if any of the files is ahead of the node's data. The argument "why" is the error that is reported
+// during the hold.
 func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.FileWithRaftIndex, why error) {
 	b := &c.backupCheck
 	b.mu.Lock()

@@ -141,7 +141,8 @@ func TestRolledBackVoterIsDetectedFromBackups(t *testing.T) {
 	})
 }
 
-// Recover must not count a voter that is on hold towards a surviving majority, or the operator could not recover the registry.
+// Recover must not count a voter that is on hold towards a surviving majority. If it did, the operator could not recover the
+// registry.
 func TestRolledBackVoterDoesNotBlockRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A backup that is cancelled, as at a shutdown, reports the cancellation. A report of damage would make the operator
-// discard an intact state.
+// A backup that is cancelled, as at a shutdown, reports the cancellation. If it reported damage, the operator would discard an
+// intact state.
 func TestCancelledBackupIsNotReportedAsDamage(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()

@@ -18,8 +18,8 @@ const (
 	year = 365 * day
 )
 
-// knowsClock reports whether n has saved the offset between its wall clock and its uptime, which it does once the clock is known
-// to be correct.
+// knowsClock reports whether n has saved the offset between its wall clock and its uptime. A node saves that offset once its
+// clock is known to be correct.
 func (n *node) knowsClock(t *testing.T) bool {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.cfg.Dir, "clock.json"))
@@ -29,8 +29,8 @@ func (n *node) knowsClock(t *testing.T) bool {
 	return strings.Contains(string(text), `"offset"`)
 }
 
-// canWrite reports whether n accepts an operation from a wallet. ahead is how far the wallet's clock is ahead of this process's
-// clock.
+// canWrite reports whether n accepts an operation from a wallet. The argument "ahead" is how far the wallet's clock is ahead of
+// this process's clock.
 func (n *node) canWrite(t *testing.T, ahead time.Duration) bool {
 	t.Helper()
 	_, op := newPassportAhead(ahead)

@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Cluster is this node's member of its country's Raft cluster. All methods are safe for concurrent use. It does not own the
-// state: close the Cluster first, then the state.Store.
+// Cluster is this node's member of its country's Raft cluster. All methods are safe for concurrent use. The Cluster does not own
+// the state: close the Cluster first, then the state.Store.
 type Cluster struct {
 	cfg           *Config
 	life          *lifecycle.Lifetime
@@ -78,8 +78,8 @@ type Cluster struct {
 }
 
 // Done returns a channel that is closed when the node must stop. For example, the state could not apply an entry, the Raft log
-// could not be written, or a snapshot from another node was installed (fsm.ErrStateReplaced). Err then says why. The caller must
-// close the Cluster at once, because it must not serve further requests.
+// could not be written, or a snapshot from another node was installed (fsm.ErrStateReplaced). Err then says why. The node must
+// not serve further requests, so the caller must close the Cluster at once.
 func (c *Cluster) Done() <-chan struct{} { return c.life.Failed() }
 
 // Err returns the reason why Done was closed, or nil while Done is open.
@@ -92,22 +92,22 @@ func (c *Cluster) Fail(err error) { c.life.Fail(err) }
 func (c *Cluster) AppliedIndex() uint64 { return c.machine.AppliedIndex() }
 
 // Submit writes a signed object to the registry, waits until it is applied, and returns the result. Resubmitting an object
-// returns its original result. The Result's Err is nil whenever the error is nil. A follower forwards the original bytes to the
-// leader, which never forwards them again.
+// returns its original result. Result.Err is nil whenever the returned error is nil. A follower forwards the original bytes to
+// the leader, which never forwards them again.
 //
 // A rejection is never based on outdated state. It comes from Apply, or from a confirmed leader that has applied everything that
 // was acknowledged before the call.
 //
-// The error has a registry kind. Unavailable means that the write is not confirmed: its outcome may be unknown. It is safe to
-// retry, here or at another node; Error.RetryAfter says when.
+// The error has a registry kind. The kind Unavailable means that the write is not confirmed, and its outcome may be unknown. The
+// caller can safely retry, here or at another node. Error.RetryAfter says when to retry.
 func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
 	result, err := c.writes.submit(ctx, c.writes.signedSubmission(o))
 	return result, c.withNetworkCause(err)
 }
 
-// AnnouncePendingWrite announces a write that is about to be parsed and have its signature verified. While many writes are
-// announced, the leader delays its next batch to include them. The caller must call the returned function exactly once, even if
-// the write is invalid, and must do so before it calls Submit.
+// AnnouncePendingWrite announces a write that is about to be parsed and verified. While many writes are announced, the leader
+// delays its next batch to include them. The caller must call the returned function exactly once, even if the write is invalid,
+// and must do so before it calls Submit.
 func (c *Cluster) AnnouncePendingWrite() (doneParsing func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
@@ -143,9 +143,9 @@ func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshne
 
 // AddMember adds a node to the cluster, or changes a member's address. It may be called on any node.
 //
-// A new voter first catches up as a nonvoter, because a lagging voter would count towards the quorum. Join returns when the node
-// votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted
-// later. A replica never votes, so Join returns as soon as it serves reads.
+// A new voter first catches up as a nonvoter, because a lagging voter would count towards the quorum. AddMember returns when the
+// new node votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still
+// promoted later. A replica never votes, so AddMember returns as soon as the replica serves reads.
 func (c *Cluster) AddMember(ctx context.Context, p peerrpc.Peer, asReplica bool) error {
 	return c.changer.Join(ctx, p, asReplica)
 }
@@ -165,24 +165,25 @@ func (c *Cluster) TransferLeadership(ctx context.Context, voterName string) erro
 	return c.changer.TransferLeadership(ctx, voterName)
 }
 
-// IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
-// so that it can learn of its removal, but its Raft messages and all its calls except "hello" are rejected. A node that a
-// recovery dropped is treated the same way, so that both sides can detect a split brain.
+// IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains
+// known, so that it can learn of its removal. Its Raft messages and all its calls except "hello" are rejected. A node that was
+// dropped during a recovery is treated the same way, so that both sides can detect a split brain.
 func (c *Cluster) IsKnownNode(name string) bool {
 	return c.others.IsKnown(name) || c.others.FindRecoveryThatDroppedNode(name) != nil
 }
 
 // CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
-// bytes since the registry began. If verifyAllRows is true, every member also reads its Raft log and all rows of a snapshot of its
-// state, and compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may
-// be called on any node. The error's kind is Unavailable.
+// bytes since the registry began. If verifyAllRows is true, every member also reads its Raft log, and checks all rows of a state
+// snapshot against the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may be called on
+// any node. The error's kind is Unavailable.
 func (c *Cluster) CompareStates(ctx context.Context, verifyAllRows bool) (wire.CheckReport, error) {
 	return c.comparer.Check(ctx, verifyAllRows)
 }
 
 // ScrubErasedData runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from
-// the state, but its bytes remain on disk. So the scrub truncates the Raft log through the last erasure, rewrites the log's file,
-// and compacts the state. A follower that lacks these entries then needs a snapshot. Writes and reads continue.
+// the state, but the record's bytes remain on disk. To remove them, the scrub truncates the Raft log through the last erasure,
+// rewrites the log's file, and compacts the state. A follower that lacks the truncated entries then needs a snapshot. Writes and
+// reads continue.
 //
 // ScrubErasedData returns nil only if no file still contains the erased bytes. If an open snapshot still contains them, the error
 // names the snapshot, and is of kind Unavailable.
@@ -199,8 +200,8 @@ func (c *Cluster) CheckDiskSpace() error { return c.writes.CheckSpace() }
 // have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is done
 // first, CheckAlive returns ctx's error.
 //
-// So a replica passes the check, and so does a node that has no quorum, a full or failing disk, or a wrong clock. A node also
-// passes while it receives a snapshot or applies many entries. A restart would not help in these cases.
+// A replica passes the check, and so does a node that has no quorum, a full or failing disk, or a wrong clock. A node also passes
+// while it receives a snapshot or applies many entries. A restart would not help in these cases.
 func (c *Cluster) CheckAlive(ctx context.Context) error { return c.watchdog.CheckAlive(ctx) }
 
 // ClockReport returns this node's time, and the warning if its clock is suspect.
@@ -221,7 +222,7 @@ func (c *Cluster) RegistryTimeAheadBy() time.Duration { return c.clocks.Registry
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
 // example because it was stepped, writes nothing until it gets this confirmation. The confirmation survives a restart, but does
 // not let the node write while its clock disagrees with the majority's. ConfirmClock returns the clock report from before the
-// call, which includes the cleared warning.
+// call, so the report still shows the warning.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	before := c.ClockReport()
 	c.clocks.Watch.ConfirmClock()

@@ -82,7 +82,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 		all := f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { // retry, because a comparison may time out
-			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader, because the node may be exiting already
+			if n := f.leader(); n.cfg.Name == s.name { // avoid makeLeader, because the node may be exiting already
 				n.comparer.CompareOnce(t.Context())
 			} else {
 				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
@@ -296,8 +296,8 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 			t.Errorf("the sole voter exited with %v, want it to keep running", n.Err())
 		}
 
-		// The node must not commit a seal that needs the damaged file. It could not apply that seal, and would exit now and
-		// at every later start.
+		// The node must not commit a seal that needs the damaged file. If it did, it could not apply that seal, and would exit
+		// now and at every later start.
 		testkit.Eventually(t, "a seal is due", func() bool {
 			due, ok := n.st.NextSealTime()
 			return ok && !due.After(time.Now())
@@ -311,8 +311,8 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	})
 }
 
-// A node refuses to start if an entry that its state has not applied yet has a flipped bit. Applying the entry would
-// make it serve a wrong record, or none.
+// A node refuses to start if an unapplied Raft entry has a flipped bit. If the node applied that entry, it would serve a wrong
+// record, or none.
 func TestCorruptRaftEntryPreventsStartup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })

@@ -1,7 +1,7 @@
 package cluster
 
-// This file has the client and the handler of peerrpc.MethodConfirmLeadership, with which a leader confirms that it has not been
-// deposed.
+// This file has the client and the handler of peerrpc.MethodConfirmLeadership. A leader uses that method to confirm that it has
+// not been deposed.
 
 import (
 	"context"
@@ -26,14 +26,15 @@ type confirmReply struct {
 //
 // Raft's own VerifyLeader is weaker: it counts every heartbeat response that arrives after the call, even if the heartbeat was
 // sent before. A leader that resumes from a process pause finds such old responses in its buffers, while another node already
-// leads. confirmLeadership counts only the replies to requests that were sent after the call.
+// leads. In contrast, confirmLeadership counts only the replies to requests that were sent after the call.
 func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTerm) error {
 	others, needed := r.otherVoters()
 	if needed <= 0 {
 		return nil
 	}
 
-	// termQueries sends one query at a time to each voter, so the timeout must cover a query in flight as well as ours.
+	// termQueries sends one query at a time to each voter. The timeout must therefore cover two queries: one that is already in
+	// flight, and the one for this call.
 	ctx, cancel := context.WithTimeout(ctx, 2*r.termQueryTimeout())
 	defer cancel()
 	replies := make(chan uint64, len(others))
@@ -78,7 +79,7 @@ func (r *reads) termQueryTimeout() time.Duration { return 2 * r.cfg.ElectionTime
 
 // queryTerm asks one voter for its current term. It returns 0 if the voter does not answer.
 //
-// The call does not use a reader's context, and so continues after a majority has answered. Cancelling it would close its
+// The query does not use a reader's context, and so continues after a majority has answered. Cancelling the query would close its
 // connection, and the next reader would wait for a new TLS handshake.
 func (r *reads) queryTerm(name string) uint64 {
 	ctx, cancel := context.WithTimeout(r.life.Context(), r.termQueryTimeout())
@@ -107,7 +108,7 @@ type termQueries struct {
 }
 
 // add registers a caller for the next query to a voter. The voter's term is sent on the reply channel, which must have buffer
-// space for it.
+// space for one value.
 func (q *termQueries) add(name string, reply chan<- uint64, query func(name string) uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

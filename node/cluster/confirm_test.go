@@ -119,8 +119,8 @@ func TestLinearizableReadsShareOneLeadershipCheck(t *testing.T) {
 	})
 }
 
-// A slow voter's reply to a confirm call is still in transit when another leader is elected, and a client starts a read on the
-// old leader. The reply arrives during this read. It predates the election, so it must not confirm the read.
+// A slow voter's reply to a confirm call is still in transit when another leader is elected. A client then starts a read on the
+// old leader, and the reply arrives during this read. The reply predates the election, so it must not confirm the read.
 //
 // startDeposedLeaderWith calls its second callback just before the election. p is a passport whose latest update has not reached
 // n1. With the guard off, the test expects the stale read.

@@ -143,7 +143,7 @@ func TestNewLeaderNeedsBothWitnessQuorumsToSign(t *testing.T) {
 }
 
 // The registry's own witness may have lost its data together with the nodes. Only the auditor can then detect a fork, so a new
-// leader must wait for it.
+// leader must wait for the auditor.
 func TestForkIsPreventedEvenIfAuditorIsSlow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)

@@ -221,7 +221,7 @@ func TestLeaderStopsWaitingForRemovedWitness(t *testing.T) {
 }
 
 // A new leader signs no checkpoint until the witnesses have reported their latest checkpoints. If a witness has a checkpoint that
-// the leader's log lacks, the leader signs nothing at all, because that would fork the log.
+// the leader's log lacks, the leader signs nothing at all, because any signature would fork the log.
 func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)

@@ -28,8 +28,8 @@ var (
 	wantedSeed    = flag.Uint64("seed", 1, "which faults TestCrashCluster chooses")
 )
 
-// simulation is a fleet of three voters and a replica (the last server) under random faults. Its clients record every
-// response, and these histories are checked after each round.
+// simulation is a fleet of three voters and a replica under random faults. The replica is the last server. The clients record
+// every response, and the recorded histories are checked after each round.
 type simulation struct {
 	*fleet
 	seed uint64
@@ -165,8 +165,8 @@ func (sim *simulation) run(rounds int) {
 	}
 }
 
-// within retries the callback until it returns nil, and reports whether it succeeded. If that takes longer than d, it records a
-// NoRecovery violation.
+// within retries the callback until it returns nil, and reports whether it succeeded. If the retries take longer than d, the
+// method records a NoRecovery violation.
 func (sim *simulation) within(d time.Duration, what string, do func() error) bool {
 	deadline := time.Now().Add(d)
 	for {

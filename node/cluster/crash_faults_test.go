@@ -59,7 +59,7 @@ func (sim *simulation) injectFaults(d time.Duration) {
 }
 
 // pause waits for a random time of up to the given number of milliseconds. Meanwhile it restarts the servers whose downtime is
-// over. If hintCrash names a server, pause crashes that server with a probability of 2/3.
+// over. If hintCrash names a server during the wait, that server is crashed with a probability of 2/3.
 func (sim *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(sim.rng.IntN(1000*milliseconds)) * time.Microsecond)
 	for {
@@ -268,8 +268,8 @@ func (sim *simulation) transfer() {
 	sim.pause(200)
 }
 
-// raceOldAndNewLeader adds two clients for a moment. One writes through the next leader, the other reads the same
-// passport through the old one.
+// raceOldAndNewLeader adds two clients for a moment. One client writes through the next leader. The other client reads the same
+// passport through the old leader.
 func (sim *simulation) raceOldAndNewLeader(old, next *server) {
 	s := sim.passportPool.pick(sim.rng)
 	for id, srv := range []*server{old, next} {
@@ -285,7 +285,7 @@ func (sim *simulation) raceOldAndNewLeader(old, next *server) {
 }
 
 // hasThreeVoters reports whether three voters are up and each has three voters in its configuration. Only then is it safe to wipe
-// a disk, since two nodes hold every acknowledged write.
+// a disk, because every acknowledged write is then on two nodes.
 func (sim *simulation) hasThreeVoters() bool {
 	for _, srv := range sim.others(nil) {
 		n := srv.node()

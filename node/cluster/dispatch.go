@@ -17,8 +17,8 @@ import (
 // A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the request
 // or encode the reply.
 func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
-	// Most methods are only for members. The error's kind is Unavailable and not Forbidden: a removed node may pass the error on
-	// to a client whose write it forwarded, and that client should retry at another node.
+	// Most methods are only for members. The error's kind is Unavailable and not Forbidden, because a removed node may have
+	// forwarded a client's write. That client then gets the error, and should retry at another node.
 	if !c.mayCall(from, method) {
 		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.ErrCallerNotMember)
 	}
@@ -82,8 +82,8 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	return nil, peerrpc.UnknownMethodError(method)
 }
 
-// handleHello handles the hello RPC, with which nodes discover each other. An unlisted former member learns only that a recovery
-// dropped it.
+// handleHello handles the hello RPC, with which nodes discover each other. If the caller is an unlisted former member (see
+// isUnlistedFormerMember), it learns only that it was dropped during a recovery.
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	leftBehind := c.others.DetectSplitBrain(from, request)
 	if c.isUnlistedFormerMember(from) {
@@ -99,7 +99,7 @@ func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startu
 	return reply, err
 }
 
-// isUnlistedFormerMember reports whether a recovery dropped the named node, and this node does not otherwise know it.
+// isUnlistedFormerMember reports whether the named node was dropped during a recovery, and this node does not otherwise know it.
 func (c *Cluster) isUnlistedFormerMember(name string) bool {
 	return !c.others.IsKnown(name) && c.others.FindRecoveryThatDroppedNode(name) != nil
 }

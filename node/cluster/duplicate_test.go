@@ -18,7 +18,7 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 		leader := f.waitSettled()
 		name := f.followers(leader)[0]
 
-		// The leader calls Admit when a node without data requests admission.
+		// The leader calls ReadmitAsNonvoter when a node without data requests admission.
 		if _, err := leader.changer.ReadmitAsNonvoter(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("admitting a duplicate of %s: got %v, want Forbidden", name, err)
 		}

@@ -231,8 +231,8 @@ func TestLeaderChangesAtMostOncePerFirewallOutage(t *testing.T) {
 	})
 }
 
-// An early election may depose a leader before that leader notices. It must not serve stale reads meanwhile. n1 has a long lease,
-// to simulate a leader that notices its lease's expiry late.
+// An early election may depose a leader before that leader notices. The deposed leader must not serve stale reads meanwhile. n1
+// has a long lease, to simulate a leader that is slow to notice that its lease has expired.
 func TestEarlyElectionDoesNotCauseStaleReads(t *testing.T) {
 	longLease := func(name string, c *Config) {
 		if name == "n1" {

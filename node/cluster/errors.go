@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrRolledBack is the error of a Cluster that stopped because its data directory was replaced by an older copy, so that the node
-// has lost entries that it acknowledged. The caller closes the Cluster and its Store, and reopens both at once. The leader then
+// ErrRolledBack is the error of a Cluster that stopped because its data directory was replaced by an older copy. Such a node has
+// lost entries that it acknowledged. The caller closes the Cluster and its Store, and reopens both at once. The leader then
 // readmits the node, and sends it the missing entries.
 var ErrRolledBack = membership.ErrRolledBack
 
@@ -28,7 +28,7 @@ var errOutcomeUnknown = &registry.Error{
 // errCutOff is the error of a node that finds no leader because of a local network fault. Callers append the fault to its text.
 var errCutOff = cause.NoLeader.Attach(peerrpc.Unavailablef("nothing was written, ask another node"))
 
-// outcomeUnknownBecause adds a reason to errOutcomeUnknown. The reason comes first, so that its RetryAfter applies.
+// outcomeUnknownBecause adds a reason to errOutcomeUnknown. The reason is wrapped first, so that the reason's RetryAfter applies.
 func outcomeUnknownBecause(reason error) error {
 	return cause.OutcomeUnknown.Errorf("%w; %w", reason, errOutcomeUnknown)
 }

@@ -1,8 +1,8 @@
 package cluster
 
 // This file has the steps between winning an election and accepting the first write. The new leader checks its clock, because
-// that clock dates every entry, and applies an entry of its own term. In a new registry it also raises the cluster version, and
-// in a restored one it begins a new timeline.
+// that clock dates every entry. It then applies an entry of its own term. In a new registry, the leader also raises the cluster
+// version. In a restored registry, it begins a new timeline.
 
 import (
 	"context"
@@ -19,7 +19,8 @@ import (
 // establishRetryInterval is how often a leader that may not propose tries again to establish its leadership.
 const establishRetryInterval = 200 * time.Millisecond
 
-// run calls establish whenever Raft makes this node the leader, and retries until it succeeds. It returns when the node closes.
+// run calls l.establish whenever Raft makes this node the leader, and retries until l.establish succeeds. It returns when the
+// node closes.
 func (l *leadership) run() {
 	ticker := time.Tick(establishRetryInterval)
 
@@ -57,10 +58,11 @@ func (l *leadership) establish() {
 	ctx, cancel := context.WithTimeout(context.Background(), l.cfg.ProposeTimeout)
 	defer cancel()
 
-	// Append a tick, an entry without a client's command. Once an entry of this term is applied, so are all earlier ones.
+	// Append a tick, which is an entry without a client's command. Once an entry of this term is applied, so are all earlier
+	// entries.
 	//
-	// A Raft barrier would show that too, but Raft does not pass barriers to the state machine. The commit index would then be
-	// ahead of the state's applied index, and a linearizable read would wait for the next write.
+	// A Raft barrier would show that too, but Raft does not pass barriers to the state machine. After a barrier, the commit index
+	// would be ahead of the state's applied index, and a linearizable read would wait for the next write.
 	_, err := l.AppendTick(ctx)
 	if err != nil || l.raft.CurrentTerm() != term {
 		return
@@ -78,8 +80,8 @@ func (l *leadership) establish() {
 	l.self.RefreshSoleVoterStatus(l.hasLed.Load())
 }
 
-// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is correct. With a
-// wrong clock, this node proposes nothing, and handover.StepDownController looks for a healthier voter.
+// awaitClockAgreement waits until a majority of the nodes have reported their clocks, and reports whether this node's clock is
+// correct. With a wrong clock, this node proposes nothing, and handover.StepDownController looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
 		if l.clocks.Warning(health.CheckAsLeader) != nil { // a local sign of a wrong clock, such as a step
@@ -102,8 +104,8 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 	return false
 }
 
-// raiseInitialClusterVersion raises an empty registry to the highest cluster version, so that it needs no upgrade. It reports
-// whether establish may continue.
+// raiseInitialClusterVersion raises an empty registry to the highest cluster version, so that the registry needs no upgrade. It
+// reports whether l.establish may continue.
 //
 // It first waits until all members have confirmed that they support that version. If a member has not confirmed within
 // Config.ReportWait, the registry starts at its current version, and an operator raises the version later.

@@ -187,9 +187,8 @@ func (s *server) err() error {
 // halt stops the node cleanly, and waits until it has exited.
 func (s *server) halt() { s.end(errors.New("is stopped")) }
 
-// crash ends the node like a power failure. If the state is in memory (vfs.MemFS), the next start finds
-// everything that was synced, and a part of the rest. A state on a real disk loses nothing. crash reports whether
-// the server was up.
+// crash ends the node like a power failure, and reports whether the server was up. If the state is in memory (vfs.MemFS), the
+// next start finds everything that was synced, and a part of the rest. A state on a real disk loses nothing.
 func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
 	before := s.fs
 	up := s.end(powerFailure{unsynced})

@@ -136,8 +136,8 @@ func (f *fleet) leader(except ...string) *node {
 }
 
 // waitSettled waits until all running nodes follow the same leader, have applied its committed entries, and serve bounded reads.
-// It returns the leader. The last condition is skipped for nodes whose lease exceeds MaxLeaseTimeout, because they never serve
-// bounded reads.
+// It returns the leader. Nodes whose lease exceeds MaxLeaseTimeout never serve bounded reads, so they need not meet that
+// condition.
 func (f *fleet) waitSettled() *node {
 	f.t.Helper()
 	var leader *node

@@ -25,8 +25,9 @@ const tickInterval = 25 * time.Millisecond
 
 // follower is the loop that keeps this node in sync with the cluster. It runs on every node, the leader included.
 //
-// Its main job is to renew freshness, the upper bound on this node's staleness that bounded reads rely on. Every report.Interval,
-// a follower reports to its leader and learns the commit index (report.go), and a leader confirms its leadership with a majority.
+// Bounded reads rely on freshness, which is an upper bound on this node's staleness. The loop's main job is to renew that bound
+// every report.Interval. A follower does so by reporting to its leader, which replies with the commit index (report.go). A leader
+// does so by confirming its leadership with a majority.
 type follower struct {
 	cfg          *Config
 	life         *lifecycle.Lifetime
@@ -101,7 +102,7 @@ func (f *follower) recordLeader(name string, term uint64) {
 	}
 }
 
-// countPause increments f.pauses if this node leads and its process was paused, which shows as a long gap between two ticks.
+// countPause increments f.pauses if this node leads and its process was paused. A pause shows as a long gap between two ticks.
 func (f *follower) countPause(now health.ClockReading) {
 	maxGap := max(f.cfg.LeaseTimeout/2, 4*tickInterval)
 	paused := f.lastTick != nil && now.Since(*f.lastTick) > maxGap
@@ -138,8 +139,9 @@ func (f *follower) renewIfDue(now health.ClockReading, leader string) {
 	})
 }
 
-// renewAsLeader renews a leader's freshness. A leader has applied everything that it acknowledged. If a majority confirms that it
-// still leads, no newer leader existed when the renewal started, so its state then held every acknowledged write.
+// renewAsLeader renews a leader's freshness. A leader has applied everything that it acknowledged. If a majority confirms that
+// this node still leads, no newer leader existed when the renewal started. This node's state therefore held every acknowledged
+// write at that moment.
 //
 // Raft's own state is not enough. While a log write hangs, and right after a process pause, Raft still says "leader" although
 // another node may have been elected.

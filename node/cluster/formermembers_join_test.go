@@ -14,7 +14,7 @@ import (
 )
 
 // n1 is recovered after a quorum loss, and n2 then joins it. The former members still have n2 in their configuration, so n2 must
-// drop their Raft messages, as n1 does. Otherwise they would learn n2's term, win an election with its vote, and overwrite its
+// drop their Raft messages, as n1 does. Otherwise they would learn n2's term, win an election with n2's vote, and overwrite n2's
 // entries.
 func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -99,8 +99,8 @@ func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 
 // A node that joins a recovered registry first receives entries from before the recovery. The configuration in those entries
 // lists former members, some of which still run with their old data. The new node must not treat them as members. It must,
-// however, accept any leader that was elected since the recovery. That includes a former member, which may have rejoined after
-// the new node joined.
+// however, accept any leader that was elected since the recovery. Such a leader can be a former member that rejoined after the
+// new node joined.
 func TestNewNodeRejectsLeadersFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

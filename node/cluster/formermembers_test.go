@@ -32,7 +32,7 @@ func (s *server) recover() {
 }
 
 // recoveredTooSoon starts three nodes and recovers n1 as if n2 and n3 were lost. n1 then acknowledges the creation of p. Finally
-// n2 and n3 restart with their old data and, as a majority of the former members, elect their own leader.
+// n2 and n3 restart with their old data. They are a majority of the former members, and elect their own leader.
 func recoveredTooSoon(t *testing.T, disabledGuards ...func(*wiring)) (f *fleet, p *passport) {
 	t.Helper()
 	return recoveredTooSoonOn(t, newNet(), disabledGuards...)
@@ -239,7 +239,7 @@ func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 
 		// A request is accepted if it proves that the sender's Raft log contains the recovery entry ("the entry" below). The
 		// fields "prev" and "term" identify the entry that precedes the request's entries. retryAt is an earlier index at which
-		// the sender should retry, because a match at that index would be sufficient proof.
+		// the sender should retry. A match at that index would be sufficient proof.
 		for _, tt := range []struct {
 			name        string
 			prev, term  uint64
@@ -389,7 +389,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 		before := asked.Load()
 		takenOver := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
 
-		// Without the filter, n2's first response would reveal its term to n3, and its second would grant n3 its vote.
+		// Without the filter, n2's first response would reveal its term to n3. The second response would grant n3 a vote.
 		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return takenOver() || asked.Load() > before+5 })
 		if takenOver() {
 			t.Fatalf("n2 accepted entries from the former members, or exited: %v", n2.err())

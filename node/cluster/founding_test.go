@@ -124,7 +124,7 @@ func (f *fleet) delayGreetings() {
 }
 
 // startsRaftSoon reports whether the named node starts Raft within four seconds. Raft starts only after an admission or a
-// bootstrap. So if the node cannot have been admitted, true means that it has bootstrapped a new registry.
+// bootstrap. If no leader can have admitted the node, a true result means that the node has bootstrapped a new registry.
 func (f *fleet) startsRaftSoon(name string) bool {
 	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickInterval) {
 		if f.server(name).node() != nil {
@@ -135,7 +135,7 @@ func (f *fleet) startsRaftSoon(name string) bool {
 }
 
 // All three founders lose their disks after n4 and n5 have taken over. The founders must discover the existing registry instead
-// of bootstrapping a new one: n1, still a member, catches up, and the removed n2 stays out.
+// of bootstrapping a new one. n1 is still a member, and catches up. n2 was removed, and stays out.
 func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, passports, wipeFounders := replacedFounders(t, newNet(), waitsBeforeFounding(!guardOff))
@@ -254,7 +254,7 @@ func TestDivergedReplicaExitsAfterClusterRestore(t *testing.T) {
 
 		f.createPassports("n1", 40)
 		r1.start()
-		// Ignore the error, because Join fails if r1 has already exited.
+		// Ignore the error, because AddMember fails if r1 has already exited.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_ = f.leader().AddMember(ctx, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)

@@ -34,7 +34,7 @@ type freshness struct {
 	behind         atomic.Bool // mirrors target != nil; may be read without mu
 }
 
-// commitPoint is what a follower learns from its leader: at the time asOf, the commit index was at most index.
+// commitPoint is what a follower learns from its leader: an upper bound on the commit index at the time asOf.
 type commitPoint struct {
 	asOf  health.ClockReading
 	index uint64

@@ -13,7 +13,7 @@ import (
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
 // A leader is cut off with entries that no other node has. While the new leader is still writing its first entry, it prepares an
-// AppendEntries request for the deposed leader, without that entry. The request is sent later, with a commit index that covers
+// AppendEntries request for the deposed leader. The request lacks that entry, but is sent later with a commit index that covers
 // the entry. The deposed leader must not conclude from that index that its own entries are committed.
 func TestDeposedLeaderDoesNotCommitUnreplicatedEntries(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {

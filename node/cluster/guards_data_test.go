@@ -117,8 +117,9 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 }
 
 // The Raft log is truncated, and then the power fails. Each acknowledged write must survive in the durable state or in the Raft
-// log. The first guard is that a snapshot flushes the state. That is not enough, because Raft's snapshot index includes barrier
-// entries, which the state never sees. The second guard is that the Raft log refuses to be truncated past the durable state.
+// log. The first guard is that taking a snapshot flushes the state. That is not enough, because Raft's snapshot index includes
+// barrier entries, which the state never sees. The second guard is that the Raft log refuses to be truncated past the durable
+// state.
 func TestLogKeepsEntriesUntilStateIsFlushed(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

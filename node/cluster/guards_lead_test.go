@@ -110,7 +110,7 @@ func (f *fleet) mustExitAndBeReplaced(leader *node) {
 
 // If two AppendEntries requests to a follower may be in flight and the first is rejected, Raft's replication goroutine can block
 // forever. This happens if the goroutine sends a third request before it notices the rejection. If both the send and the
-// rejection are ready, its select statement picks one at random.
+// rejection are ready, the goroutine's select statement picks one at random.
 func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
@@ -227,7 +227,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 			}
 		})
 
-		// Transfer leadership to n1. With the guard on, n1 hands it over again because of its clock.
+		// Transfer leadership to n1. With the guard on, n1 gives up leadership again because its clock is wrong.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
 				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // n1 requires this poll

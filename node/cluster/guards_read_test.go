@@ -20,9 +20,11 @@ import (
 // elected. The new leader has acknowledged an update of p that n1 lacks. Raft messages to n1 are held back, while other RPCs
 // between nodes pass.
 //
-// In production, a leader is in this state when its process or machine resumes from a pause, until it notices that its lease has
-// expired. Here n1 has a long lease instead. beforeElection is called once Raft messages to n1 are held back, but before another
-// node is elected. The "change" callback modifies n1's configuration, usually to disable a guard.
+// In production, a leader gets into this state when its process or machine resumes from a pause. The state lasts until the leader
+// notices that its lease has expired. Here n1 has a long lease instead.
+//
+// beforeElection is called once Raft messages to n1 are held back, but before another node is elected. The "change" callback
+// modifies n1's configuration, usually to disable a guard.
 func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	return startDeposedLeaderWith(t, func(name string, c *Config) {
@@ -132,7 +134,7 @@ func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 	})
 }
 
-// A deposed leader must not reject an operation as invalid merely because it lacks the preceding operation.
+// A deposed leader must not reject an operation as invalid merely because its own state lacks the preceding operation.
 func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, _, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})

@@ -40,7 +40,7 @@ func TestLeaderSurvivesFailedLeadershipTransfers(t *testing.T) {
 }
 
 // A transfer to a stopped node is rejected up front. Raft blocks writes while it waits for the successor to catch up, and a
-// stopped node never would.
+// stopped node would never catch up.
 func TestLeadershipTransferToStoppedNodeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _, s := startWithStoppedFollower(t, nil)
@@ -52,7 +52,7 @@ func TestLeadershipTransferToStoppedNodeIsRejected(t *testing.T) {
 }
 
 // A transfer to a node that cannot store entries is refused, even when it is repeated, and the leader keeps accepting writes. If
-// the second transfer reached Raft, it would hang and make the leader exit.
+// the second transfer reached Raft, that transfer would hang and make the leader exit.
 func TestLeadershipTransferToLaggingNodeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -70,8 +70,8 @@ func TestLeadershipTransferToLaggingNodeIsRejected(t *testing.T) {
 	})
 }
 
-// A transfer to a node that has just restarted succeeds, although Raft's backoff can delay replication to it by up to
-// 10 s.
+// A transfer to a node that has just restarted succeeds, although Raft's backoff can delay replication to that node by up to 10
+// s.
 func TestLeadershipTransferToRestartedNodeSucceeds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

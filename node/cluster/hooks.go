@@ -28,9 +28,9 @@ func (h storageHooks) Committed() uint64 {
 	return max(applied, h.c.raft.CommitIndex())
 }
 
-// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft is running. The result is
-// at least Raft's applied index, because after a snapshot is installed, the state machine reports its old index until the node is
-// reopened.
+// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft is running. The returned
+// index is at least Raft's applied index. That matters after a snapshot is installed, because the state machine reports its old
+// index until the node is reopened.
 func (h storageHooks) HeldByState() (index uint64, running bool) {
 	if !h.c.raft.HasStarted() {
 		return h.c.machine.AppliedIndex(), false
@@ -55,10 +55,10 @@ func (h storageHooks) Fail(why error) {
 // Replaced implements fsm.Node. It is called when a snapshot from the leader has been installed.
 func (h storageHooks) Replaced() { h.c.life.Go(h.stopAfterReply) }
 
-// stopAfterReply stops the node with fsm.ErrStateReplaced, so that its owner reopens it on the installed snapshot.
+// stopAfterReply stops the node with fsm.ErrStateReplaced, so that the node's owner reopens it on the installed snapshot.
 //
-// It first lets Raft reply to the leader. Without the reply, the leader would send the snapshot again, this node would stop
-// again, and it would never catch up.
+// It first lets Raft reply to the leader. Without the reply, the leader would keep sending the snapshot. This node would stop
+// each time, and never catch up.
 func (h storageHooks) stopAfterReply() {
 	life := h.c.life
 	defer life.Fail(fsm.ErrStateReplaced)

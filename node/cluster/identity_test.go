@@ -205,8 +205,8 @@ func TestStartupRejectsAnotherRegistrysDataDir(t *testing.T) {
 	})
 }
 
-// A data directory from an earlier release has no identity stamp. The first start stamps it with this node's name, after which no
-// other node can use it.
+// A data directory from an earlier release has no identity stamp. The first start stamps the directory with this node's name. No
+// other node can use the directory after that.
 func TestLegacyDataDirIsStampedWithNodeName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -214,7 +214,7 @@ func TestLegacyDataDirIsStampedWithNodeName(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Write a Raft log in term 5, as an earlier release did. "a" is the default node name in open.
+		// Write a Raft log in term 5, as an earlier release did. The helper open() names the node "a" by default.
 		path := filepath.Join(dir, "raft", raftlog.FileName)
 		old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
 		if err != nil {

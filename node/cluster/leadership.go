@@ -44,8 +44,8 @@ type leadership struct {
 // clockCheckInterval is how often a leader compares its clock with the others.
 const clockCheckInterval = 100 * time.Millisecond
 
-// Leading returns the current leader term, or nil if this node must not propose. The term may be over by the time the caller
-// uses it; Raft then refuses the proposal.
+// Leading returns the current leader term, or nil if this node must not propose. The term may be over by the time the caller uses
+// it. In that case, Raft refuses the proposal.
 func (l *leadership) Leading() *lifecycle.LeaderTerm {
 	term := l.current.Load()
 	if term == nil || l.life.Err() != nil {
@@ -58,15 +58,15 @@ func (l *leadership) Leading() *lifecycle.LeaderTerm {
 }
 
 // AppendTick appends a tick, and returns its index once it is applied. A tick is an entry without a client's command. The state
-// machine never reads a clock: its "registry time" is the time that the leader put into the last entry. So a tick advances
+// machine never reads a clock: its "registry time" is the time that the leader put into the last entry. A tick therefore advances
 // registry time, and triggers the work that has become due by then.
 func (l *leadership) AppendTick(ctx context.Context) (index uint64, err error) {
 	return l.AppendOwn(ctx, state.TickProposal())
 }
 
-// AppendOwn appends an entry with one command that this node itself generated, and returns its index once it is applied. It
-// bypasses the queue of client writes (proposer.go), and works even while Leading returns nil. If the state rejects the command,
-// AppendOwn returns that error.
+// AppendOwn appends an entry with one command that this node itself generated, and returns the entry's index once the entry is
+// applied. AppendOwn bypasses the queue of client writes (proposer.go), and works even while Leading returns nil. If the state
+// rejects the command, AppendOwn returns that error.
 func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uint64, err error) {
 	now, err := l.checkedTime()
 	if err != nil {
@@ -190,7 +190,7 @@ func (l *leadership) ownFault() error {
 }
 
 // RetryUntilLeader calls the function, and repeats the call for up to Config.LeaderWait while it returns peerrpc.ErrNoLeader.
-// That covers an election, which takes about a second. No other error is retried, because only ErrNoLeader guarantees that
+// That wait covers an election, which takes about a second. No other error is retried, because only ErrNoLeader guarantees that
 // nothing was done.
 func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) error {
 	deadline := time.Now().Add(l.cfg.LeaderWait)

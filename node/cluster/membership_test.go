@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A new voter is promoted once it has caught up, while a replica never is. Both receive all data. Any member accepts the join
+// A new voter is promoted once it has caught up. A replica is never promoted. Both receive all data. Any member accepts the join
 // request.
 func TestJoinAddsVotersAndReplicas(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -41,8 +41,7 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 			f.mustHavePassports(s.name, all...)
 		}
 
-		// n4 is a voter by now. r1 joined before n4, so if r1 were going to be promoted wrongly, that would have happened
-		// already.
+		// n4 is a voter by now. Because r1 joined before n4, a wrong promotion of r1 would already have happened.
 		testkit.Eventually(t, "all know", func() bool { return len(follower.members().Servers) == 5 })
 		if v := follower.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
 			t.Errorf("voters: got %v, want n1 to n4", v)
@@ -386,8 +385,8 @@ func TestClusterUpgradeRequiresSupportFromAllMembers(t *testing.T) {
 	})
 }
 
-// An operator's request to remove a node is delayed in transit. The operator repeats it, and later joins the node again. When the
-// first request finally arrives, it must not remove the node a second time.
+// An operator's request to remove a node is delayed in transit. The operator repeats the request, and later adds the node back.
+// When the first request finally arrives, it must not remove the node a second time.
 func TestStaleMembershipChangeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

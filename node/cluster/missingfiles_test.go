@@ -64,8 +64,7 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 	}
 }
 
-// The error for a missing or damaged state file names the directory and says what to do, which Pebble's own message
-// does not.
+// Unlike Pebble's own message, the error for a missing or damaged state file names the directory and says what to do.
 func TestErrorForMissingStateFileIncludesAdvice(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -22,7 +22,7 @@ import (
 
 // memNet is an in-memory network with fault injection. Raft runs over its own stream transport, so everything but the sockets is
 // production code. Other RPCs between nodes ("calls") are function calls with copied bytes. As with TCP, data sent over a cut
-// link is buffered, and arrives when the link is restored, unless either side has closed the connection. Endpoints are identified
+// link is buffered. It arrives when the link is restored, unless either side has closed the connection. Endpoints are identified
 // by node name. All methods are safe for concurrent use.
 type memNet struct {
 	maxInFlight int           // maximum Raft RPCs in flight to one node
@@ -111,8 +111,8 @@ func (n *memNet) link(from, to string) *link {
 	return l
 }
 
-// cutOneWay blocks all traffic from one node to another. New connections fail in both directions, because the handshake needs
-// both.
+// cutOneWay blocks all traffic from one node to another. Neither node can then connect to the other, because a handshake needs
+// both directions.
 func (n *memNet) cutOneWay(from, to string) { n.change(from, to, func(l *link) { l.cut = true }) }
 
 func (n *memNet) cut(a, b string) {
@@ -160,8 +160,8 @@ func (n *memNet) reject(name string) {
 	n.breakPipes(name)
 }
 
-// admitted returns an error if the node named first rejects the node named second. The caller must not hold mu, because n.admits
-// may use the network.
+// admitted returns an error if the node "at" rejects the node "from". The caller must not hold mu, because n.admits may use the
+// network.
 func (n *memNet) admitted(at, from string) error {
 	n.mu.Lock()
 	admits := n.admits

@@ -215,7 +215,7 @@ func (p *passport) record(keyID string) *registry.Record {
 // spare returns a new public key whose private key is discarded.
 func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
-// next signs an operation that follows the head. It does not change the head; setHead does.
+// next signs an operation that follows the head. It does not change the head: call setHead for that.
 func (p *passport) next(act registry.Act) *registry.Operation {
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1}
 	if act == registry.Update {
@@ -258,8 +258,8 @@ func (n *node) mustHavePassports(t testing.TB, p *passport) {
 	}
 }
 
-// mustHaveNoLogGap checks that no entry is missing between the durable state and the first entry of the log (DESIGN
-// 9, rule 2).
+// mustHaveNoLogGap checks that no entry is missing between the durable state and the first entry of the Raft log. See "Two
+// stores, one truth" in DESIGN.md.
 func (n *node) mustHaveNoLogGap(t testing.TB) {
 	t.Helper()
 	if s := n.Status(); n.logFirst() > s.Durable+1 {

@@ -138,7 +138,7 @@ func TestPublishingStopsWhenWitnessRejectsConsistencyProof(t *testing.T) {
 	})
 }
 
-// A witness that has seen a checkpoint which the log lacks raises an objection. No leader may then sign checkpoints until the
+// A witness raises an objection if it has seen a checkpoint that the log lacks. No leader may then sign checkpoints until the
 // operator overrules the objection.
 func TestLeaderStopsSigningAfterWitnessReportsConflict(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -68,8 +68,7 @@ func (c *Cluster) UnreachablePeersWarning() string {
 }
 
 // UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. If
-// this node is too stale for bounded reads, it does not wait that long: like networkCause, it lists every voter that is currently
-// unreachable.
+// this node is too stale for bounded reads, the method lists every voter that is currently unreachable, as networkCause does.
 func (c *Cluster) UnreachableVoters() (totalVoters int, unreachable []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
@@ -91,12 +90,13 @@ func (c *Cluster) IsLeaderless() bool {
 	return c.raft.LeaderName() == "" && c.freshness.checkBounded() != nil
 }
 
-// SplitBrainWarning returns a split-brain warning while a recovered cluster and nodes that the recovery dropped are both running and
-// can reach each other. Otherwise it returns "". Both sides report the warning. The text contains no host names or paths.
+// SplitBrainWarning returns a warning during a split brain, and "" at other times. The two sides of a split brain are a recovered
+// cluster and the nodes that were dropped during its recovery. Both sides report the warning while they are running and can reach
+// each other. The text contains no host names or paths.
 func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
-// WasDroppedByRecovery reports whether this node is on the old side of a split brain: a recovered node has reported that the recovery
-// dropped this node. Normally only a leader queries other nodes about this.
+// WasDroppedByRecovery reports whether this node is on the old side of a split brain. That is the case once a recovered node has
+// reported that this node was dropped during the recovery. Normally only a leader queries other nodes about this.
 func (c *Cluster) WasDroppedByRecovery() bool { return c.others.WasDroppedByRecovery() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.
@@ -119,8 +119,8 @@ func describeUnreached(nodes *errtext.List) string {
 	return "this node cannot reach " + nodes.String()
 }
 
-// addOutages marks in an overview the members that this node cannot reach. An otherwise healthy member is marked only after
-// Config.ReportWait, so that a single slow reply is not reported.
+// addOutages updates an overview to mark the members that this node cannot reach. An otherwise healthy member is marked only
+// after Config.ReportWait, so that a single slow reply is not reported.
 func (c *Cluster) addOutages(overview *wire.Overview) {
 	for i, node := range overview.Nodes {
 		lasted, err := c.others.OutageDuration(node.Name)

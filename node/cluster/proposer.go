@@ -21,12 +21,12 @@ const (
 	largeBatch = 256
 )
 
-// proposer packs the commands of many submitters into batches, each of which Raft appends in one step. Batching matters because
-// an append costs every node two fsyncs and a message, which take as much CPU time as applying several commands.
+// proposer packs the commands of many submitters into batches. Raft appends each batch in one step. Batching matters because an
+// append costs every node two fsyncs and a message. That overhead takes as much CPU time as applying several commands.
 //
-// A batch waits briefly for more commands if another is in flight, or if many writes wait for their signature check. Otherwise it
-// is sent at once. So batches are small under a light load and large under a heavy one. At most Config.Pipeline batches are in
-// flight.
+// A batch waits briefly for more commands if another batch is in flight, or if many writes wait for their signature check.
+// Otherwise it is sent at once. As a result, batches are small under a light load and large under a heavy one. At most
+// Config.Pipeline batches are in flight.
 type proposer struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
@@ -125,9 +125,9 @@ func (p *proposer) awaitCommands() {
 	}
 }
 
-// keepPaceWithClock pauses if registry time, which is the time of the last applied entry, is ahead of the clock. Each entry
-// advances registry time by at least a millisecond, so more than a thousand entries a second would push it ever further ahead.
-// The pause is at most a millisecond for each of the entries that were just sent.
+// keepPaceWithClock pauses if registry time is ahead of the clock. Registry time is the time of the last applied entry, and each
+// entry advances it by at least a millisecond. Without the pause, more than a thousand entries a second would push registry time
+// ever further ahead. The pause is at most a millisecond for each of the entries that were just sent.
 func (p *proposer) keepPaceWithClock(entries int) {
 	ahead := p.state.LastEntryTime() - p.clocks.Now()
 	if ahead > 0 {
@@ -171,7 +171,7 @@ func (p *proposer) send(proposals []proposal) int {
 	}
 
 	// Omit commands that were validated in an earlier leader term, because another leader may have changed the state since. Their
-	// submitters get ErrNoLeader, and validate them again.
+	// submitters get ErrNoLeader, and then validate the commands again.
 	included := make([]proposal, 0, len(proposals))
 	for _, pr := range proposals {
 		if term == nil || pr.term != term {

@@ -62,8 +62,9 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 
 	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
-		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate it again. No
-		// rejection is returned here, because the submitter must confirm this node's leadership before it reports one.
+		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate the approval
+		// again. No rejection is returned here, because the submitter must confirm this node's leadership before it reports a
+		// rejection.
 		return nil, outcome{result: state.Result{PinChanged: true}}
 	}
 

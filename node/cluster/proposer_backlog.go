@@ -9,8 +9,8 @@ import (
 // awaiting that verification, and have not reached the proposer's queue. If batches did not wait for them, batches would stay
 // small under the heaviest load.
 
-// While more than smallBacklog writes await signature verification, a batch waits until it has backlogBatch commands, for at most
-// backlogWait. The time limit also bounds the delay that a flood of invalid writes can cause.
+// While more than smallBacklog writes await signature verification, a batch waits until it has backlogBatch commands. It waits no
+// longer than backlogWait. That limit also bounds the delay that a flood of invalid writes can cause.
 const (
 	smallBacklog = 4
 	backlogBatch = 96

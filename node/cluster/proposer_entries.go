@@ -13,9 +13,10 @@ import (
 
 // This file divides a batch of commands into Raft entries.
 //
-// The Raft log is a Bolt file. Each append rewrites the last leaf of its B+tree, and Bolt never splits a leaf of up to four keys,
-// however large. If each batch were one entry, it would be written four or five times. So the last four commands of a large batch
-// each get an entry of their own. Only these small entries stay in the last leaf, and the rest of the batch is written once.
+// The Raft log is a Bolt file. Each append rewrites the last leaf of Bolt's B+tree. Bolt never splits a leaf of up to four keys,
+// however large the leaf is. If each batch were one entry, Bolt would write that entry four or five times. To avoid that, the
+// last four commands of a large batch each get an entry of their own. Only these small entries stay in the last leaf, and the
+// rest of the batch is written once.
 const (
 	tailEntries   = 4
 	minSplitBatch = 16 // in commands; splitting a smaller batch costs more than it saves

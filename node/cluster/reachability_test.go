@@ -62,8 +62,8 @@ func TestLeaderChangesAndUnreachableMembersAreLogged(t *testing.T) {
 	})
 }
 
-// A node that missed its own removal entry still believes that it is a voter, and all its pings are rejected. It must log that it
-// was removed, not that the members are unreachable.
+// A node that missed its own removal entry still believes that it is a voter, and all its pings are rejected. The node must log
+// that it was removed, not that the members are unreachable.
 func TestRemovalIsNotLoggedAsNetworkFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

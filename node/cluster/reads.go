@@ -30,7 +30,6 @@ type reads struct {
 	termQueries    termQueries
 }
 
-// readIndexReply is the reply of peerrpc.MethodReadIndex.
 type readIndexReply struct {
 	Index uint64 `cbor:"1,keyasint"`
 }
@@ -160,8 +159,9 @@ func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.EmptyMessage) (re
 	return readIndexReply{Index: index}, err
 }
 
-// readRounds batches readers into rounds, so that one confirmation of leadership serves many. A reader never joins a round that
-// has begun, because leadership must be confirmed after its request arrived. It is safe for concurrent use.
+// readRounds batches readers into rounds, so that one confirmation of leadership serves many readers. A reader never joins a
+// round that has begun, because leadership must be confirmed after the reader's request arrived. The type is safe for concurrent
+// use.
 type readRounds struct {
 	wake chan struct{} // signals serveRounds that a round is waiting
 

@@ -96,8 +96,8 @@ func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 	})
 }
 
-// Progress reports that a member sent before it was wiped must not count toward its promotion. They would make it a voter again
-// before it has caught up.
+// Progress reports that a member sent before it was wiped must not count toward its promotion. Those reports would make the
+// member a voter again before it has caught up.
 func TestWipedNodeIsNotPromotedForEarlierProgress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -156,7 +156,7 @@ func TestSeveralDeadVotersAreRemovedAutomatically(t *testing.T) {
 	})
 }
 
-// A promotion that is queued in Raft must fail if the member is removed first, because otherwise it would add the member back.
+// A promotion that is queued in Raft must fail if the member is removed first. Otherwise the promotion would add the member back.
 // The promotion therefore carries the index of the configuration on which it is based.
 func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -309,8 +309,8 @@ func (a waitingContext) Done() <-chan struct{} {
 	return a.Context.Done()
 }
 
-// Admit fails if the leader is deposed and re-elected while Admit waits for its lock. If Admit returned the term from before
-// that, the admitted node could follow a deposed leader of one of the terms in between.
+// ReadmitAsNonvoter fails if the leader is deposed and re-elected while the call waits for its lock. If the call returned the
+// leader's earlier term, the admitted node could follow a deposed leader from one of the terms in between.
 func TestAdmissionFailsIfTermChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -334,7 +334,7 @@ func TestAdmissionFailsIfTermChanges(t *testing.T) {
 
 		<-waits
 
-		// While Admit waits for the lock, leadership goes to n2 and back.
+		// While ReadmitAsNonvoter waits for the lock, leadership goes to n2 and back.
 		before := n1.leadership.Leading()
 		testkit.Eventually(t, "n2 leads", func() bool {
 			_ = n1.handover.TransferTo("n2")

@@ -12,7 +12,7 @@ import (
 )
 
 // startUnreachableLeader starts three nodes, and makes n1 the leader while the other two cannot call it. n1's own calls and Raft
-// messages get through, but it receives no reports of its followers' progress or clocks. Unless canTransfer is set, its
+// messages get through, but n1 receives no reports of its followers' progress or clocks. Unless canTransfer is set, n1's
 // leadership transfers fail too.
 func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name string, c *Config)) (*fleet, *node) {
 	t.Helper()

@@ -29,8 +29,8 @@ func (f *fleet) replaceByStub(name string, answer peerrpc.Handler) peerrpc.Links
 	return links
 }
 
-// The members reject a removed founder's Raft messages, although their settings still list it. Otherwise the founder could become
-// their leader.
+// The members reject a removed founder's Raft messages, although their settings still list that founder. Otherwise the founder
+// could become their leader.
 func TestRemovedNodeCannotLead(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {

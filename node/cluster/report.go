@@ -67,8 +67,8 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 		return
 	}
 
-	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it, and would lack any writes since then. So
-	// the node's freshness is dated maxLeaderStaleness before the request was sent.
+	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. It would then lack all writes since that
+	// moment. This node's freshness is therefore dated maxLeaderStaleness before the request was sent.
 	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.AppliedIndex())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
 }
@@ -112,7 +112,8 @@ func (f *follower) ownReport() report.Report {
 }
 
 // leaderSettings lists the optional, leader-only settings that this node has configured. A missing setting is not a fault in
-// itself. But the leader compares the list with its own, and does not promote a nonvoter that lacks one of the leader's settings.
+// itself. But the leader compares this list with its own list, and does not promote a nonvoter that lacks one of the leader's
+// settings.
 func (f *follower) leaderSettings() []string {
 	var names []string
 	if f.cfg.LogSigner != nil {

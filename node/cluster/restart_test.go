@@ -46,7 +46,7 @@ func TestRestartKeepsAllRecords(t *testing.T) {
 	})
 }
 
-// A node flushes its state when it is closed. So Raft starts at the state's index and replays nothing.
+// A node flushes its state when it is closed. After a restart, Raft therefore starts at the state's index and replays nothing.
 func TestGracefulRestartReplaysNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -102,7 +102,7 @@ func TestSnapshotMetadataMatchesAppliedState(t *testing.T) {
 }
 
 // raft.RecoverCluster passes a new configuration to the snapshot that it creates, and deletes the log. The snapshot then has the
-// only copy of that configuration, and must store it when it is closed.
+// only copy of that configuration, so closing the snapshot must store the configuration.
 func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -424,7 +424,7 @@ func TestInvalidConfigIsRejected(t *testing.T) {
 		{Name: "a"},             // no directory
 		{Dir: "x"},              // no name
 		{Dir: "x", Name: "A b"}, // an invalid name
-		// The lease must not be longer than the heartbeat timeout.
+		// LeaseTimeout must not be longer than ElectionTimeout.
 		{Dir: "x", Name: "a", ElectionTimeout: 100 * time.Millisecond, LeaseTimeout: 200 * time.Millisecond},
 		{Dir: "x", Name: "a", FlushBytes: -1},
 	} {

@@ -147,8 +147,8 @@ func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	}
 }
 
-// Each restored voter picks a random term. The test adds latency to the voter with the highest term, so its votes arrive after
-// each election is decided. That voter deposes every leader unless the others have adopted its term.
+// Each restored voter picks a random term. The test adds latency to the voter with the highest term, so that voter's votes arrive
+// after each election is decided. It deposes every leader unless the other voters have adopted its term.
 func TestRestoredVotersElectStableLeaderDespiteLatency(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {
@@ -340,7 +340,7 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 }
 
 // n5 is restored with the others, but starts late. Meanwhile n1 loses its data and is readmitted, so n1 has no record of the
-// restore. n5 must still be allowed to start, because the other restored nodes still expect it.
+// restore. n5 must still be allowed to start, because the other restored nodes still expect n5.
 func TestRestoredNodeCanStartAfterOthersElectedLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

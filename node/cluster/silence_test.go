@@ -16,8 +16,8 @@ import (
 )
 
 // If Raft cannot store a snapshot or rejects it, Raft drains the stream without a timeout. A snapshot of zeros cannot be stored,
-// and one with the unknown version 99 is rejected. If the sender stalls, the receiver must abort the stream, or it would apply no
-// new writes.
+// and one with the unknown version 99 is rejected. If the sender stalls, the receiver must abort the stream. Otherwise the
+// receiver would apply no new writes.
 func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {
@@ -72,8 +72,8 @@ func TestStateCheckWaitsOnlyForResponsiveNodes(t *testing.T) {
 	})
 }
 
-// The new node receives no Raft messages, so Join keeps waiting for it to catch up. Once the node is isolated, Join must fail
-// with an error that explains why.
+// The new node receives no Raft messages, so AddMember keeps waiting for it to catch up. Once the node is isolated, AddMember
+// must fail with an error that explains why.
 func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), inMemory, nil)
@@ -91,8 +91,8 @@ func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 	})
 }
 
-// The joining node has the wrong checkpoint key, but the caller's deadline expires before Join rejects the key. The error must
-// still mention the key.
+// The joining node has the wrong checkpoint key, but the caller's deadline expires before AddMember rejects the key. The error
+// must still mention the key.
 func TestJoinReportsWrongKeyEvenAfterTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)

@@ -23,13 +23,13 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// MaxRPCsInFlight is how many Raft messages may be in flight to one node. A value of 2 would turn on pipelining, in which a
-// sender can block forever after one rejected message.
+// MaxRPCsInFlight is how many Raft messages may be in flight to one node. A value of 2 would turn on pipelining. With pipelining,
+// a sender can block forever after one rejected message.
 const MaxRPCsInFlight = 1
 
 const (
 	// maxAppendBatches is how many batches of commands Raft writes, sends or applies at once. Only one message to a follower is
-	// in flight, so this limits the writes that a distant follower receives per round trip.
+	// in flight at a time. This constant therefore limits the writes that a distant follower receives per round trip.
 	maxAppendBatches = 64
 	maxAppendEntries = maxAppendBatches * (1 + tailEntries)
 
@@ -73,15 +73,15 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	return c
 }
 
-// Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running; CheckBoundedRead reports
-// when the node can serve bounded reads.
+// Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running. CheckBoundedRead then
+// reports when the node can serve bounded reads.
 //
 // If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. With cfg.Net, Open waits
 // until the node can bootstrap a cluster together with cfg.Nodes, or is admitted to an existing one. Meanwhile it calls
-// cfg.OnWait with the reason for the wait. Open rejects a Raft log and a state that do not belong together; the error says why,
-// and what to do. ctx bounds only the startup.
+// cfg.OnWait with the reason for the wait. If the Raft log and the state do not belong together, Open returns an error that says
+// why, and what to do. ctx bounds only the startup.
 //
-// stateDir is the directory of st. If a snapshot from another node is installed in it, Done is closed and Err is
+// stateDir is the directory of st. If a snapshot from another node is installed in stateDir, Done is closed and Err is
 // fsm.ErrStateReplaced. The caller must then close the Cluster and the Store, and open both again.
 func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, log *slog.Logger) (*Cluster, error) {
 	if err := cfg.Validate(); err != nil {
@@ -239,8 +239,8 @@ func (c *Cluster) participate() {
 	}
 }
 
-// disconnectOnFailure takes the node off the network when the node fails. Raft cannot be shut down while its disk hangs. If it
-// stayed connected, it would keep sending heartbeats, and no other node would start an election.
+// disconnectOnFailure takes the node off the network when the node fails. Raft cannot be shut down while its disk hangs. If the
+// node stayed connected, Raft would keep sending heartbeats, and no other node would start an election.
 func (c *Cluster) disconnectOnFailure() {
 	select {
 	case <-c.life.Failed():

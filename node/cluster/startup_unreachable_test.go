@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// newSlowTimeoutNet returns a network whose timeout is longer than startup.CallTimeout. A call to an isolated node then hangs, as
-// it would to a powered-off machine, for longer than a starting node waits.
+// newSlowTimeoutNet returns a network whose timeout is longer than startup.CallTimeout. A call to an isolated node then hangs for
+// longer than a starting node waits, like a call to a powered-off machine.
 func newSlowTimeoutNet() *memNet {
 	n := newNet()
 	n.timeout = 2 * startup.CallTimeout
@@ -114,7 +114,7 @@ func TestNewNodeDiscoversLeaderThroughFollowers(t *testing.T) {
 }
 
 // A node is down while a new member joins. After its restart, the node must follow that member if the member leads. If the node
-// kept rejecting the unknown member's connections, it could never catch up.
+// kept rejecting the unknown member's connections, the node could never catch up.
 func TestRestartedNodeAcceptsNewMemberAsLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -136,9 +136,8 @@ func TestRestartedNodeAcceptsNewMemberAsLeader(t *testing.T) {
 	})
 }
 
-// admits reports whether the node named first accepts a connection from the node named second. As in production,
-// Cluster.IsKnownNode decides. A starting node has no Cluster yet, so it accepts only the founders until IsKnownNode is
-// available.
+// admits reports whether the node "at" accepts a connection from the node "from". As in production, Cluster.IsKnownNode decides.
+// A starting node has no Cluster yet, so it accepts only the founders until IsKnownNode is available.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
 		return n.IsKnownNode(from)

@@ -182,8 +182,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrFallback(err)), err.Error())}
 	}
 
-	// err is the main reason, and "named" is the ability that err concerns. The loop below skips that ability's fault, to avoid
-	// reporting it twice.
+	// err is the main reason why the node is not ready. The variable "named" holds the ability that err is about. The loop below
+	// skips that ability's fault, to avoid reporting it twice.
 	named, err := wire.AbilityClock, c.clocks.Warning(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()
@@ -221,8 +221,8 @@ func (c *Cluster) checkServesReads() error {
 	return c.freshness.checkBounded()
 }
 
-// startupCheckPendingError returns the error of a node that has just started, and still waits for a majority to confirm that its
-// data were not rolled back (membership.StartupCheck).
+// startupCheckPendingError returns the error of a node that has just started. Such a node waits for a majority to confirm that
+// the node's data were not rolled back (membership.StartupCheck).
 func (c *Cluster) startupCheckPendingError() error {
 	voters := "the voters"
 	if names := startup.VoterNames(c.data.Members()); len(names) > 0 {

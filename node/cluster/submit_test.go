@@ -327,7 +327,7 @@ func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 	})
 }
 
-// If validation relied on a record that changes before the command is applied, the command is validated again, and the second
+// Validation may rely on a record that changes before the command is applied. The command is then validated again, and the second
 // result is returned.
 func TestWriteIsRevalidatedIfReferencedRecordIsModified(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -63,7 +63,8 @@ func TestJoiningNodeNeedsOnlyOneSnapshot(t *testing.T) {
 		f := startPausedTransfer(t, withScrubbing)
 		f.keepErasing(3 * scrubPeriod)
 
-		// Restart the future leader while it is disconnected, so that it runs an erasure scrub before it learns of the transfer.
+		// Restart the future leader while it is disconnected, so that it runs an erasure scrub before it learns of the snapshot
+		// transfer.
 		f.server("n2").halt()
 		f.net.refuse("n2")
 		f.server("n2").start()
@@ -86,7 +87,7 @@ func TestJoiningNodeNeedsOnlyOneSnapshot(t *testing.T) {
 			t.Errorf("the join took %d copies, want 1", copies)
 		}
 
-		// The transfer has delayed some erasures. They complete after it ends.
+		// The snapshot transfer has delayed some erasures. They complete after the transfer ends.
 		time.Sleep(2 * scrubPeriod) // virtual time
 		for _, s := range f.servers {
 			if pending := s.node().Status().ErasurePending; pending != 0 {

@@ -25,8 +25,8 @@ type faultyFleet struct {
 	trust *proof.Trust
 }
 
-// startFaultyFleet starts a faultyFleet, and waits until it has published its first checkpoint. If witnessed is set, the registry
-// has one witness. change may be nil.
+// startFaultyFleet starts a faultyFleet, and waits until it has published its first checkpoint. If the argument "witnessed" is
+// true, the registry has one witness. The "change" callback may be nil.
 func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, change func(string, *Config)) *faultyFleet {
 	f := &faultyFleet{rng: rand.New(rand.NewPCG(seed, 0)), hosts: map[string]*host{}}
 	var witnesses *witnessGroup

@@ -53,7 +53,7 @@ func TestLeaderStepsDownWhenNetworkDropsItsEntries(t *testing.T) {
 }
 
 // Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so the leader
-// creates no entries whose loss would reveal the fault. It must step down anyway.
+// creates no entries whose loss would reveal the fault. The leader must step down anyway.
 func TestLeaderStepsDownWhenNetworkDropsLargeRPCs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const mtu = 1400
@@ -315,8 +315,8 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 // mustWork requires a write to succeed within the limit. If "proved" is true, the write must also become provable. mustWork
 // returns how long the write and the proof took.
 //
-// It first waits a second, because a leader may need that long to detect its fault. The results include that second unless the
-// first attempt succeeds at once.
+// It first waits a second, because a leader may need that long to detect its fault. The returned durations include that second,
+// unless the first attempt succeeds at once.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond

@@ -19,7 +19,7 @@ import (
 )
 
 // maxAttempts limits how often a write is validated and proposed. Validation takes no lock, so another write may change a record
-// between this write's validation and its Apply. Apply then rejects this write, and it is validated again.
+// between this write's validation and its Apply. Apply then rejects this write, and the write is validated again.
 const maxAttempts = 16
 
 // The writes type accepts clients' writes. The leader validates each write against its state, in the caller's goroutine and
@@ -54,9 +54,10 @@ type submission struct {
 }
 
 // validateFunc validates a write against the current state. It returns one of three results:
-//   - p is the command to propose.
-//   - known is the original result, if the same write was applied before.
-//   - err is the reason for rejecting the write.
+//
+//	p      the command to propose
+//	known  the original result, if the same write was applied before
+//	err    the reason for rejecting the write
 type validateFunc func(now registry.Millis) (p state.Proposal, known *state.Result, err error)
 
 // signedSubmission returns the submission that writes a signed object.
@@ -203,8 +204,8 @@ func (w *writes) revalidate(ctx context.Context, validate validateFunc) (state.P
 	return validate(now)
 }
 
-// CheckWritable returns an error if this node cannot currently propose an internal command, such as a tick. term is the result of
-// leadership.Leading.
+// CheckWritable returns an error if this node cannot currently propose an internal command, such as a tick. The argument "term"
+// is the result of leadership.Leading.
 func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 	return w.checkWritable(term, health.PriorityEssential)
 }

@@ -2,7 +2,8 @@
 // tolerate. It can also disable safety mechanisms ("guards"), such as the Raft log's fsync, to prove that the chaos test detects
 // their absence.
 //
-// Only a dcann built with the chaos tag includes this package. Its nodes otherwise run the same code as any other build.
+// Only a dcann built with the "chaos" tag includes this package. Apart from these faults, the nodes of such a build run the same
+// code as those of any other build.
 package faulty
 
 import (

@@ -66,7 +66,7 @@ type ProgressMarker struct {
 	lastReceived int64
 }
 
-// ProgressMarker returns the current Progress. Two equal results mean that the node has made no progress in between.
+// ProgressMarker returns the current marker. Two equal results mean that the node has made no progress in between.
 func (m *Machine) ProgressMarker() ProgressMarker {
 	return ProgressMarker{m.applied.load(), m.snaps.waitingSince.Load()}
 }
@@ -166,7 +166,7 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 // its Store, and immediately reopens both.
 var ErrStateReplaced = errors.New("this node's state was replaced by another node's state")
 
-// unwrap returns the reader that Snapshots.Open returned. Raft wraps it to count the bytes read.
+// unwrap returns the reader that SnapshotStore.Open returned. Raft wraps that reader to count the bytes read.
 func unwrap(r io.ReadCloser) io.ReadCloser {
 	if w, ok := r.(raft.ReadCloserWrapper); ok {
 		return w.WrappedReadCloser()
@@ -180,8 +180,8 @@ type flushSnapshot struct {
 	index uint64
 }
 
-// Persist implements raft.FSMSnapshot. When it returns nil, Raft truncates its log. So it returns nil only
-// when everything applied up to the snapshot is durable.
+// Persist implements raft.FSMSnapshot. It returns nil only when everything applied up to the snapshot is durable, because Raft
+// then truncates its log.
 func (f *flushSnapshot) Persist(sink raft.SnapshotSink) error {
 	if err := f.st.Flush(); err != nil {
 		return fmt.Errorf("cannot flush the state: %w", err)

@@ -59,9 +59,9 @@ func (s *sink) startReceiving() error {
 	}
 
 	// The snapshot's term is normally no higher than this node's, because Raft has adopted the term in the sender's request. But
-	// a deposed leader may apply its successor's entries, take a snapshot, and still send it under its old term. Installing that
-	// snapshot would put the state's term above Raft's. At its next start, the node would conclude that its Raft log was rolled
-	// back.
+	// a deposed leader may apply its successor's entries, and then send a snapshot in a request that still carries the old term.
+	// Installing that snapshot would put the state's term above Raft's. At its next start, the node would conclude that its Raft
+	// log was rolled back.
 	if term, err := s.snaps.node.Term(); err != nil || s.term > term {
 		return errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+
 			"sent a snapshot from the later term %d: "+
@@ -98,8 +98,8 @@ func (s *sink) Close() error {
 		return s.finishReceiving()
 	}
 
-	// Nothing was written, so this is a local snapshot. Raft will now truncate its log, which may hold the only other copy
-	// of the cluster's configuration. So the state must hold that configuration durably.
+	// Nothing was written, so this is a local snapshot. The state must hold the cluster's configuration durably, because Raft
+	// will now truncate its log. That log may hold the only other copy of the configuration.
 	data, configurationIndex := s.snaps.st.RaftConfiguration()
 	if bytes.Equal(data, s.configuration) || configurationIndex > s.index {
 		return nil // unchanged, or the state has applied a newer one since

@@ -15,8 +15,8 @@ import (
 
 // This file makes snapshots of the state, the registry's Pebble database: to send to another node, to back up, or to verify.
 
-// sentSnapshot is a snapshot that is being streamed to another node. The receiver will need the Raft entries that follow
-// it, so the Raft log is not truncated while it is open, nor for keepLogAfterSend afterwards.
+// sentSnapshot is a snapshot that is being streamed to another node. The receiver will need the Raft entries that follow the
+// snapshot. The Raft log is therefore not truncated while the snapshot is open, nor for keepLogAfterSend afterwards.
 type sentSnapshot struct {
 	*StateSnapshot
 	snaps  *SnapshotStore
@@ -116,8 +116,9 @@ func describe(h *archive.Header, st *state.Store) {
 	}
 }
 
-// VerifyStateOnDisk detects corruption on disk. It takes a snapshot of st, reads all of its rows, and checks them against the state's
-// stored content hash. It does not block writes to st. If d is nil, there is no directory for a snapshot, so it reads st itself.
+// VerifyStateOnDisk detects corruption on disk. It takes a snapshot of st, reads all of the snapshot's rows, and checks them
+// against the state's stored content hash. It does not block writes to st. If d is nil, there is no directory for a snapshot, so
+// the method reads st itself.
 func (d *Dir) VerifyStateOnDisk(ctx context.Context, st *state.Store) error {
 	if d == nil {
 		return st.VerifyContent(ctx)

@@ -16,8 +16,8 @@ import (
 )
 
 // This file implements the check that a new leader makes before it signs a checkpoint of the registry's log. The leader asks the
-// witnesses whether they have cosigned a checkpoint that its own log does not contain. If so, the registry has lost entries, and
-// signing would fork the log. A witness's report of such a checkpoint is called an objection.
+// witnesses whether they have cosigned a checkpoint that the leader's log does not contain. If they have, the registry has lost
+// entries, and signing would fork the log. A witness's report of such a checkpoint is called an objection.
 
 // LogConfirmationRequest is the input of WitnessClient.ConfirmLogIsCurrent.
 type LogConfirmationRequest struct {
@@ -39,16 +39,16 @@ type LogConfirmationRequest struct {
 // ErrWitnessAhead means that a witness holds a checkpoint, signed with the log's key, which this node's log does not contain.
 var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks")
 
-// ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That
-// detects a registry whose disks were all rolled back, before it signs a fork.
+// ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that they have seen nothing beyond this node's log. If
+// all of a registry's disks were rolled back, this check detects the rollback before the registry signs a fork.
 //
 // If the trust file has two quorums, the first is always required. If either were enough, two signers could each satisfy a
-// different one. The first quorum's witnesses may have been rolled back together with the registry, so the call also waits for
-// the second quorum as long as responsive witnesses can complete it. Any witness can object.
+// different quorum. The first quorum's witnesses may have been rolled back together with the registry. The call therefore also
+// waits for the second quorum, as long as responsive witnesses can complete that quorum. Any witness can object.
 //
-// If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
-// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are recorded
-// as objections. The caller must check ws.Objections before it signs.
+// If a witness presents a conflicting checkpoint with the log's own signature, this call and all later calls return
+// ErrWitnessAhead. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases
+// are recorded as objections. The caller must check ws.Objections before it signs.
 func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogConfirmationRequest) error {
 	type answer struct {
 		name string
@@ -84,8 +84,9 @@ func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogCon
 		}
 	}
 
-	// ws.ahead holds a checkpoint that a witness presented, in this call or an earlier one, and that the log lacked then. Look
-	// for it in the log again: another leader may have signed it, and this node may have received the entries since.
+	// ws.ahead holds a checkpoint that a witness presented in this call or an earlier one. The log lacked that checkpoint at the
+	// time. Look for the checkpoint in the log again: another leader may have signed it, and this node may have received the
+	// entries since.
 	if c := ws.ahead.Load(); c != nil && c.Origin == request.Next.Origin {
 		lacks, err := request.lacks(*c)
 		if err != nil {
@@ -215,8 +216,8 @@ func (ws *WitnessClient) fetchLatest(ctx context.Context, w proof.Witness, origi
 	return c, err == nil
 }
 
-// askSize finds out which size a witness has cosigned, and checks it against the log. It submits an earlier checkpoint with an
-// old size of 0, to which a witness must respond with its actual size (status 409 in C2SP tlog-witness).
+// askSize finds out which size a witness has cosigned, and checks that size against the log. It submits an earlier checkpoint
+// with an old size of 0. A witness must respond to such a request with its actual size (status 409 in C2SP tlog-witness).
 func (ws *WitnessClient) askSize(ctx context.Context, w proof.Witness, q LogConfirmationRequest) (err error) {
 	for _, signed := range []string{q.Published, q.Empty} {
 		if signed == "" {
@@ -271,8 +272,8 @@ func (ws *WitnessClient) Objections() []Objection {
 }
 
 // ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores
-// a witness while its objection is overruled. Once the objection has ended, a new one blocks signing again. Any error comes from
-// ObjectionStore.Add.
+// a witness while that witness's objection is overruled. Once the objection has ended, a new objection blocks signing again. Any
+// error comes from ObjectionStore.Add.
 func (ws *WitnessClient) ExpireOverruledObjections(store *ObjectionStore, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

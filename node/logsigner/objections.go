@@ -59,8 +59,8 @@ func (o Objection) same(other Objection) bool {
 }
 
 // merge returns the union of two lists of objections, and modifies neither. For each log, witness and value of Proved, it keeps
-// only the objection with the latest generation and stage. So nodes that exchange their lists in any order converge on the same
-// objections.
+// only the objection with the latest generation and stage. As a result, nodes converge on the same objections, in whatever order
+// they exchange their lists.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
@@ -78,15 +78,15 @@ func merge(known []Objection, more ...Objection) []Objection {
 	return known
 }
 
-// ObjectionStore is a node's file-backed store of witness objections. They must survive a restart: once the log has grown past the
-// size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
+// ObjectionStore stores a node's witness objections in a file. The objections must survive a restart: once the log has grown past
+// the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
 type ObjectionStore struct {
 	path string
 
 	mu      sync.Mutex // also held while the file is written, which is rare
 	all     []Objection
 	readErr error // why the file could not be read; such a file is never overwritten
-	dirty   bool  // Objections.all has unsaved changes
+	dirty   bool  // ObjectionStore.all has unsaved changes
 }
 
 const objectionsVersion = 1 // file format version
@@ -133,7 +133,7 @@ func (s *ObjectionStore) ForOrigin(origin string) []Objection {
 }
 
 // BlockingObjections returns the objections that forbid signing a log. It considers the stored objections and the ones just
-// received from witnesses, which it does not store.
+// received from witnesses. It does not store the received ones.
 func (s *ObjectionStore) BlockingObjections(origin string, received ...Objection) []Objection {
 	all := s.ForOrigin(origin)
 	for _, o := range received {

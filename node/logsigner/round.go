@@ -29,8 +29,8 @@ type CosigningRound struct {
 // Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. A cosignature whose time is
 // more than proof.MaxSkew from the checkpoint's is included, but does not count. Call Wait only once.
 //
-// Wait waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete it,
-// so that an outage there does not delay clients that need only the first.
+// The call waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete
+// that quorum. An outage in the second quorum therefore does not delay clients that need only the first.
 func (r *CosigningRound) Wait(ctx context.Context) (cosignedCheckpoint string, signers map[string]bool) {
 	cosignedCheckpoint = r.checkpoint.Note
 	signers = map[string]bool{}

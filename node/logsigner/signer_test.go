@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// fakeLog is a Log that maps each size to its root hash.
+// fakeLog is a StoredLog that maps each size to its root hash.
 type fakeLog map[int64]merkle.Hash
 
 func (r fakeLog) CheckRoot(size int64, root merkle.Hash) error {

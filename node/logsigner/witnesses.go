@@ -19,9 +19,9 @@ import (
 )
 
 // This file collects cosignatures for the checkpoints of the registry's log. A witness cosigns a new checkpoint if a consistency
-// proof shows that it extends the witness's last cosigned checkpoint. A request gives the size of that last checkpoint as its
-// "old size". An auditor is a witness that also checks the log's entries. The trust file lists both, and defines the quorum. A
-// rejection which shows that a witness has seen another history is recorded as an objection.
+// proof shows that the new checkpoint extends the last one that the witness cosigned. A request gives the size of that last
+// checkpoint as its "old size". An auditor is a witness that also checks the log's entries. The trust file lists witnesses and
+// auditors, and defines the quorum. If a rejection shows that a witness has seen another history, it is recorded as an objection.
 
 // QuorumTimeout is how long a checkpoint waits for a quorum of cosignatures.
 const QuorumTimeout = 30 * time.Second
@@ -101,7 +101,7 @@ func isHTTPURL(address string) bool {
 	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. transport can be nil. Any goroutine may call
+// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. The transport can be nil. Any goroutine may call
 // notifyOperator.
 func NewWitnessClient(trust *proof.Trust, transport http.RoundTripper, notifyOperator func(string)) *WitnessClient {
 	if transport == nil {
@@ -190,8 +190,8 @@ func (ws *WitnessClient) RequestCosignatures(ctx context.Context, c proof.Checkp
 }
 
 // cosignWithRetries asks one witness to cosign the checkpoint of r, and retries until it succeeds. Cancelling ctx aborts a
-// request in flight, while cancelling the round context only stops the retries. The first failures, up to reportedAttempts, each
-// send r an empty cosignature, so that r stops waiting for this witness.
+// request in flight. Cancelling the context "round" only stops the retries. After each of the first reportedAttempts failures,
+// the method sends r an empty cosignature, so that r stops waiting for this witness.
 func (ws *WitnessClient) cosignWithRetries(ctx, round context.Context, w proof.Witness, log StoredLog, r *CosigningRound) {
 	a := ws.states[w.Name]
 	select {
@@ -259,8 +259,8 @@ func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Ch
 	}
 
 	// Extract the witness's signature line from its response. In a signed note, the signatures cover the text before the last
-	// empty line. So a response that contains an empty line could verify as a signature of some longer text. To exclude that, the
-	// line is verified a second time, appended directly to the checkpoint.
+	// empty line. A response that contains an empty line could therefore verify as a signature of some longer text. To exclude
+	// that, append the line directly to the checkpoint, and verify it a second time.
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	s.line, s.at, ok = w.Cosignature(c.Note + line)
@@ -289,7 +289,7 @@ func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c pro
 	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
 		return false
 	}
-	// An auditor also rejects requests with this status for harmless reasons, such as clock skew. So the refusal is not an
+	// An auditor also rejects requests with this status for harmless reasons, such as clock skew. The refusal is therefore not an
 	// objection if the witness is known to follow this log's history.
 	if old == 0 || ws.states[w.Name].ours {
 		return false
@@ -345,7 +345,7 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 }
 
 // Cosigners maps each witness's name to whether it has cosigned c in time. A signed checkpoint carries no time, so the caller
-// must set c.Time to the timestamp of c's last leaf, the seal.
+// must set c.Time to the timestamp of the seal that is c's last leaf.
 func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {

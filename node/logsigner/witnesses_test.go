@@ -149,8 +149,8 @@ func (logWithEmptyProofs) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Ha
 	return nil, nil
 }
 
-// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far", either of which is a quorum. If the first
-// callback returns a response, the witness "far" sends it instead of cosigning.
+// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far". Either witness is a quorum. If the first
+// callback returns a response, the witness "far" sends that response instead of cosigning.
 func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()
@@ -250,7 +250,7 @@ func TestRetryWaitsAsLongAsWitnessAsks(t *testing.T) {
 	}
 }
 
-// unreadableLog is a Log whose root hashes cannot be read.
+// unreadableLog is a StoredLog whose root hashes cannot be read.
 type unreadableLog struct{ logWithEmptyProofs }
 
 func (unreadableLog) CheckRoot(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }

@@ -30,8 +30,8 @@ const (
 )
 
 // decideStepDown returns the next action for a leader with the given faults, and the time at which its step-down is due. That
-// time is zero while there is no reason to step down. The caller passes it back as dueAt in the next call. A leader mutes itself
-// only once per network fault, and hasMuted says whether it has already done so.
+// time is zero while there is no reason to step down. The caller passes the time back as dueAt in the next call. A leader mutes
+// itself only once per network fault, and hasMuted says whether it has already done so.
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
 	healthier := healthierFilter(faults.Severity())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
@@ -59,7 +59,7 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 // voters from catching up.
 //
 // The same node may win that election. To avoid an endless series of elections, the caller then sets minCommit above the commit
-// index. The node then forces another election only after a new entry has been committed.
+// index. As a result, the node forces another election only after a new entry has been committed.
 func electionHelps(faults health.Faults, poll pollResult, commit, minCommit uint64) bool {
 	return faults.OverallFitness() == wire.Unable && poll.healthyMajority() && commit >= minCommit
 }

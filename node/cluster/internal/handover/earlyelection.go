@@ -45,7 +45,7 @@ type campaign struct {
 // rival tracks another member, a potential competitor, during a campaign.
 type rival struct {
 	refused    atomic.Bool   // this node has rejected a pre-vote request from the rival
-	leaderless chan struct{} // closed at that rejection: the rival has lost the leader, and so grants pre-votes
+	leaderless chan struct{} // closed at that rejection; the rival has lost the leader, so it now grants pre-votes
 }
 
 // ShortenTimeoutIfLeaderIsGone makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of
@@ -102,9 +102,10 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // RequestPreVote uses the callback to request a voter's pre-vote for the given term, and returns the result that Raft should
 // count.
 //
-// A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. During
-// a campaign, RequestPreVote retries sooner: when the voter's own pre-vote request shows that it has timed out. An unhealthy
-// voter sends no such request, so RequestPreVote also retries once after a pause that is longer than the heartbeat interval.
+// A voter rejects pre-votes until it too has timed out on the leader. Raft would retry only after an election timeout. During a
+// campaign, RequestPreVote retries as soon as the voter sends its own pre-vote request, which shows that the voter has timed out.
+// An unhealthy voter sends no such request, so RequestPreVote also retries once after a pause that is longer than the heartbeat
+// interval.
 func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {
@@ -134,7 +135,7 @@ func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send fu
 
 // RefusePreVote rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
 // request makes this node withdraw, unless this node's election has already begun. The stronger node is the one with the more
-// up-to-date Raft log or, if the logs are equal, the name that sorts first.
+// up-to-date Raft log. If the logs are equal, it is the node whose name sorts first.
 func (e *EarlyElection) RefusePreVote(rpc raft.RPC) bool {
 	request, ok := rpc.Command.(*raft.RequestPreVoteRequest)
 	if !ok {

@@ -70,8 +70,8 @@ func (s *StepDownController) check() {
 
 	s.pollAndAct(term, faults)
 
-	// If this node is still the leader, no successor is taking over. If its clock is wrong, writes should then fail at once with
-	// that reason, instead of waiting for a new leader.
+	// If this node is still the leader, no successor is taking over. In that case, a wrong clock should make writes fail at once
+	// with the clock's error, instead of waiting for a new leader.
 	if s.Raft.IsLeader() {
 		s.SetClockFault(s.Clocks.Fault())
 	}

@@ -78,8 +78,8 @@ func TestFaultsAreRankedBySeverity(t *testing.T) {
 	}
 }
 
-// offsetFromMajority returns how far n1's clock is ahead of the median of the voters' clocks, its own included. The offset is
-// known only if n1 and the voters with usable reports form a majority.
+// offsetFromMajority returns how far n1's clock is ahead of the median of the voters' clocks. The median includes n1's own clock.
+// The offset is known only if n1 and the voters with usable reports form a majority.
 func TestClockOffsetIsMeasuredAgainstMedianOfVoters(t *testing.T) {
 	t.Parallel()
 	now := time.Now()

@@ -3,7 +3,7 @@
 // A leader needs five abilities (wire.Ability): network, clock, store, sign and publish. A fault (wire.HealthFault) affects one
 // of them. The fault's grade (wire.Fitness) says whether the node is impaired or unable to lead.
 //
-// Contacts, Clocks and Storage each probe one ability in the background and cache the result. Monitor combines these results, and
-// those of other packages, into one Assessment. Package handover acts on the Assessment. Start reading at Monitor; the rules are
-// in node/cluster/DESIGN.md, "Health".
+// ConnectivityCheck, Clocks and StorageCheck each probe one ability in the background and cache the result. Monitor combines
+// these results, and those of other packages, into one Assessment. Package handover acts on the Assessment. Start reading at
+// Monitor. The rules are in node/cluster/DESIGN.md, "Health".
 package health

@@ -143,11 +143,11 @@ func (s *StorageCheck) slowFor() time.Duration {
 	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
 }
 
-// DiskExhausted reports whether the disk has no room for even one entry. As the leader, this node would be deposed at its first
-// append.
+// DiskExhausted reports whether the disk has no room for even one entry. If such a node became the leader, it would be deposed at
+// its first append.
 //
 // The result becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone
-// is not enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
+// is not enough, because it describes only the last write. A small write, such as a new term, can succeed on a full disk.
 func (s *StorageCheck) DiskExhausted() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.LastFreeBytes() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
@@ -179,8 +179,8 @@ func (s *StorageCheck) CheckRoomForSnapshot(dir string, size uint64) error {
 	return err
 }
 
-// LastSnapshotSpaceError returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than
-// refusalLasts.
+// LastSnapshotSpaceError returns the error from the last call of CheckRoomForSnapshot. It returns nil if that call succeeded, or
+// is older than refusalLasts.
 func (s *StorageCheck) LastSnapshotSpaceError() error {
 	refusal := s.refusal.Load()
 	if refusal == nil || time.Since(refusal.at) >= refusalLasts {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Lap returns the sum of all laps so far. A long gap means that the process was paused, so the lap from 1 to 100 adds
-// only maxLap.
+// UpdateElapsed returns the sum of all intervals so far. A long gap means that the process was paused, so the interval from 1 to
+// 100 adds only maxLap.
 func TestStopwatchExcludesPauses(t *testing.T) {
 	t.Parallel()
 	var s Stopwatch

@@ -17,8 +17,8 @@ import (
 )
 
 // RaftLogLimitMultiplierDuringSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower.
-// After the snapshot, the follower needs the entries that follow it. If they were truncated meanwhile, the follower would need
-// another snapshot.
+// The follower will need the entries that come after the snapshot. If they were truncated during the transfer, the follower would
+// need another snapshot.
 const RaftLogLimitMultiplierDuringSnapshot = 8
 
 // maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist

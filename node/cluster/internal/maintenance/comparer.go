@@ -81,8 +81,8 @@ func (c *StateComparer) CompareOnce(ctx context.Context) {
 	}
 }
 
-// referenceHash returns the hash against which the members are compared. That is the hash that a majority of the voters shares
-// or, if there is no such majority, the leader's hash. results[i] belongs to members[i].
+// referenceHash returns the hash against which the members are compared. That is the hash that a majority of the voters shares.
+// If there is no such majority, it is the leader's hash. results[i] belongs to members[i].
 func referenceHash(members []raft.Server, results []wire.NodeCheck, leader string) (hash string, byMajority bool) {
 	voters := 0
 	votes := make(map[string]int)

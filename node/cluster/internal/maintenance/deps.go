@@ -16,7 +16,7 @@ type Raft interface {
 	Members() raft.Configuration
 }
 
-// SnapshotRaft is the part of Raft that Compactor uses to take a snapshot and truncate the Raft log.
+// SnapshotRaft is the part of Raft that RaftLogCompactor uses to take a snapshot and truncate the Raft log.
 type SnapshotRaft interface {
 	LastIndex() uint64
 	Reconfigure(change func(*raft.ReloadableConfig)) error
@@ -52,7 +52,7 @@ type TickAppender interface {
 	AppendTick(ctx context.Context) (index uint64, err error)
 }
 
-// LeaderFinder extends Leader with helpers for requests that must reach the leader, which may be another node.
+// LeaderFinder extends TickAppender with helpers for requests that must reach the leader. The leader may be another node.
 type LeaderFinder interface {
 	TickAppender
 	// RetryUntilLeader repeats the callback for a limited time while it returns peerrpc.ErrNoLeader.

@@ -1,6 +1,7 @@
 package maintenance
 
-// This file has the client and the handler of peerrpc.MethodStateHash, with which the leader collects the members' state hashes.
+// This file has the client and the handler of peerrpc.MethodStateHash. The leader uses that method to collect the members' state
+// hashes.
 
 import (
 	"context"
@@ -27,7 +28,6 @@ type StateHashRequest struct {
 	Full  bool   `cbor:"2,keyasint"` // also read the whole state and Raft log from disk, to find damage
 }
 
-// StateHashReply is the reply to a StateHashRequest.
 type StateHashReply struct {
 	Hash    string `cbor:"1,keyasint"` // hex-encoded
 	Problem string `cbor:"2,keyasint"` // damage found by a full check, if any

@@ -6,11 +6,12 @@ import (
 )
 
 // RaftLogRetention tracks which Raft entries must be kept for members that are receiving a snapshot. Until it has caught up, a
-// receiver needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
+// receiver needs all entries from its snapshot's index on. Without those entries, the receiver would need one snapshot after
+// another.
 //
-// Only the sender knows of a transfer, and leadership may change before the transfer ends. So each node reports its
-// LowestIndexNeededLocally to the leader, and the leader's replies pass the lowest index on to all nodes
-// (RecordIndexNeededByPeer). An index of 0 means that no entries are needed. RaftLogRetention is safe for concurrent use.
+// Only the sender knows of a transfer, and leadership may change before the transfer ends. Each node therefore reports its
+// LowestIndexNeededLocally to the leader. The leader's replies pass the lowest index on to all nodes (RecordIndexNeededByPeer).
+// An index of 0 means that no entries are needed. RaftLogRetention is safe for concurrent use.
 type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
 	Applied         func() uint64            // returns this node's applied index
@@ -52,7 +53,7 @@ func (r *RaftLogRetention) BeginSnapshotTransfer(toNode string, snapshotIndex ui
 	added := &receiver{index: snapshotIndex}
 	r.receivers[toNode] = added
 
-	// Keep the entries even if the transfer failed, because the snapshot may have arrived and only the reply been lost.
+	// Keep the entries even if the transfer failed. The snapshot may have arrived, and only the reply may have been lost.
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()

@@ -66,13 +66,13 @@ type flushRecord struct {
 	at        time.Time
 	probed    time.Time // when the disk was last written, by that flush or by a probe
 	durable   uint64    // the state's durable index after that flush
-	unflushed int64     // Machine.Unflushed at that time; Pebble's own flushes do not reset that count
+	unflushed int64     // Machine.UnflushedBytes at that time; Pebble's own flushes do not reset that count
 }
 
 // flushIfDue flushes the state if too much time has passed, or too many bytes were applied, since the last flush.
 //
 // Under load, Pebble flushes by itself whenever a memtable is full, and such a flush resets both limits. An extra flush in
-// between would write a small table, which causes as much compaction as a full one.
+// between would write a small table, and a small table causes as much compaction as a full one.
 //
 // A failed flush loses nothing: it only leaves more entries for Raft to replay after a crash.
 func (r *PeriodicTasks) flushIfDue(last flushRecord) flushRecord {

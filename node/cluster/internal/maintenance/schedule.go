@@ -46,8 +46,8 @@ func (s ScrubSchedule) stepDelay(stateBytes uint64, progress float64) time.Durat
 // one Period has time to start up and fetch the entry.
 func (s ScrubSchedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
-// maxHold is the longest time that a snapshot may delay an erasure. A snapshot does so while it is being read, and while its
-// receiver needs the Raft entries that follow it.
+// maxHold is the longest time that a snapshot may delay an erasure. The delay lasts while the snapshot is being read, and while
+// its receiver needs the Raft entries that follow the snapshot.
 func (s ScrubSchedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
 func (s ScrubSchedule) logRewriteInterval() time.Duration { return s.Period / 2 }

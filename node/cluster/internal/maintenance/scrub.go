@@ -62,7 +62,7 @@ func (s *Scrubber) ScrubTablesPeriodically() {
 }
 
 // ScrubRaftLogPeriodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
-// ScrubTablesPeriodically, so that a slow table compaction does not delay it.
+// ScrubTablesPeriodically, so that a slow table compaction does not delay this work.
 func (s *Scrubber) ScrubRaftLogPeriodically() {
 	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
 	s.repeat(&s.logFault, func(ctx context.Context) error {
@@ -97,7 +97,7 @@ func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) 
 }
 
 // ScrubNow removes all data erased so far, at full speed and without keeping Raft entries for followers. It does not remove
-// snapshots. If a snapshot still holds erased data, ScrubNow returns an error that names it.
+// snapshots. If a snapshot still holds erased data, ScrubNow returns an error that names the snapshot.
 func (s *Scrubber) ScrubNow(ctx context.Context) error {
 	release, err := s.Life.KeepStateStoreOpen()
 	if err != nil {
@@ -240,7 +240,8 @@ func (s *Scrubber) Fault() error {
 	return s.logFault.Get()
 }
 
-// checkRoom returns an error if writing this many bytes would leave less than MinFree, which would stop clients' writes.
+// checkRoom returns an error if writing this many bytes would leave less than MinFree on the disk. Below MinFree, the node
+// rejects clients' writes.
 func (s *Scrubber) checkRoom(bytes uint64) error {
 	free := s.MeasureFree()
 	if free >= s.MinFree && free-s.MinFree >= bytes {

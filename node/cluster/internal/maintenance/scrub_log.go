@@ -25,8 +25,9 @@ type logScrub struct {
 	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
 }
 
-// minAge returns the age at which Raft entries may be removed: the usual age, plus the duration of any recent backup. The first
-// change file after a backup needs all entries since the backup's snapshot, and is written only once the backup is complete.
+// minAge returns the age at which Raft entries may be removed: the usual age, plus the duration of any recent backup. The extra
+// time is for the first change file after a backup. That file needs all entries since the backup's snapshot, but is written only
+// once the backup is complete.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
 		if snapshot.IsBackup() {
@@ -87,7 +88,7 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 		needed = first // keep everything: a node that has just started or has no leader may not know of a transfer
 	}
 
-	// Also keep the last entry that a follower already has, because Raft reads its term before it sends the next entry.
+	// Also keep the last entry that a follower already has, because Raft reads that entry's term before sending the next entry.
 	keepFrom := s.lastOlderThan(minAge, first, last)
 	if needed != 0 && needed < keepFrom {
 		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))
@@ -133,8 +134,8 @@ func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 }
 
 // ensureEntryAfterErasure makes sure that the Raft log has an entry after the latest erasure, and returns that erasure's index.
-// Raft never deletes its last entry, so if the erasure is last, the leader appends a tick (an entry without a client's command).
-// Applying the tick can trigger another erasure that has become due, hence the loop.
+// Raft never deletes its last entry. If the erasure is the last entry, the leader therefore appends a tick (an entry without a
+// client's command). The method loops, because applying the tick can trigger another erasure that has become due.
 func (s *Scrubber) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
 	for {
 		erasure := s.State.LastErasureIndex()

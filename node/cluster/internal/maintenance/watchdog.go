@@ -61,14 +61,14 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 		d.observed.Reset()
 		return false
 	}
-	// Lap adds at most one interval per check, so the observed time exceeds one interval only from the third check on.
+	// UpdateElapsed adds at most one interval per check, so the observed time exceeds one interval only from the third check on.
 	observed := d.observed.UpdateElapsed(now, d.interval())
 	return observed > d.interval() && stalled > d.timeout
 }
 
 // CheckAlive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is
-// idle. It returns nil sooner if the state machine makes progress, or is waiting for disk space or for a snapshot's sender,
-// because a restart would not help then. If ctx ends first, it returns ctx.Err().
+// idle. It returns nil sooner if the state machine makes progress, waits for disk space, or waits for a snapshot's sender. A
+// restart would not help in those cases. If ctx ends first, CheckAlive returns ctx.Err().
 func (w *Watchdog) CheckAlive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

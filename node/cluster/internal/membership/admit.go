@@ -20,8 +20,8 @@ import (
 // ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. processID
 // identifies the calling process, and tells apart two processes that use the same node name.
 //
-// It first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
-// acknowledged before it lost them. The autopilot promotes it again when it has caught up.
+// The member is first demoted to a nonvoter, because it may have lost entries that it acknowledged. Its vote could otherwise
+// elect a leader that lacks those entries. The autopilot promotes the member again when it has caught up.
 func (c *Changer) ReadmitAsNonvoter(ctx context.Context, nodeName string, processID uint64) (startup.AdmitReply, error) {
 	term := c.Leader.Leading()
 	if term == nil {
@@ -44,7 +44,7 @@ func (c *Changer) ReadmitAsNonvoter(ctx context.Context, nodeName string, proces
 	}
 
 	// Drop the member's status reports from before the data loss. Those reports say that the member has caught up, so the
-	// autopilot would promote it at once. Drop the reports again at the end, in case a delayed one arrives meanwhile.
+	// autopilot would promote the member at once. Drop the reports again at the end, in case a delayed one arrives meanwhile.
 	c.Reports.Forget(nodeName)
 	defer c.Reports.Forget(nodeName)
 
@@ -100,8 +100,8 @@ func notMemberError(name string) error {
 
 // admitReply builds the reply for an admitted member.
 //
-// The reply tells the member in which term to start, and the member ignores leaders of earlier terms. So admitReply fails if the
-// term in which the admission began is over, even if this node leads again. Other nodes may have led in between, and a member
+// The reply tells the member in which term to start, and the member ignores leaders of earlier terms. admitReply fails if the
+// admission began in a term that is now over, even if this node leads again. Other nodes may have led in between, and a member
 // that started in the old term would accept their delayed messages.
 func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (startup.AdmitReply, error) {
 	if c.Leader.Leading() != term {

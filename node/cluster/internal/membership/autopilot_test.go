@@ -23,7 +23,7 @@ func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 	leader := &Autopilot{Settings: Settings{Name: "n1"}, RemoveDeadAfter: time.Hour, Reports: new(report.LatestReports)}
 	leader.Reports.Put("n3", report.ReceivedReport{At: began})
 
-	// n3 is silent for two hours, twice RemoveDeadAfter. Only a leader that kept polling may conclude that it is dead.
+	// n3 is silent for two hours, which is twice RemoveDeadAfter. Only a leader that kept polling may conclude that n3 is dead.
 	for name, tt := range map[string]struct {
 		pollInterval time.Duration
 		want         autopilot.NodeStatus

@@ -1,10 +1,10 @@
 package membership
 
-// This file implements the last step of a join. The new member starts as a nonvoter, and Join waits until it is promoted and
-// serves reads. A member can vote once it has stored the Raft log, but serves reads only once it has applied it.
+// This file implements the last step of a join. The new member starts as a nonvoter, and Join waits until the member is promoted
+// and serves reads. A member can vote once it has stored the Raft log, but serves reads only once it has applied the log.
 //
-// The leader delays the promotion while the member has a blocker: a fault or a missing setting that would keep it from leading. A
-// blocker is reported as a wire.HealthFault.
+// The leader delays the promotion while the member has a blocker: a fault or a missing setting that would keep the member from
+// leading. A blocker is reported as a wire.HealthFault.
 
 import (
 	"context"
@@ -30,7 +30,8 @@ const (
 	settingsTimeout = MaxSilence + time.Second
 
 	// faultTimeout is how long Join tolerates a fault on the new member, because faults can be transient. For example, a new node
-	// briefly reports that its valid signing key is not allowed, until it has replayed the entry that added the key.
+	// briefly reports that its valid signing key is not allowed. That fault clears once the node has replayed the entry that
+	// added the key.
 	faultTimeout = 15 * time.Second
 )
 
@@ -99,7 +100,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 		"see dcann cluster status --config FILE", name, role)
 }
 
-// fetchStatus gets a member's status from the leader. If the leader is unreachable, it can return only this node's own status.
+// fetchStatus gets a member's status from the leader. If the leader is unreachable, only this node's own status is available.
 func (c *Changer) fetchStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A blocker is a problem that prevents a joining node's promotion. Join waits for it to clear until a timeout. It then fails with
-// Conflict if an operator must act (settings, signing key), and otherwise with Unavailable.
+// A blocker is a problem that prevents a joining node's promotion. Join waits a limited time for the blocker to clear. Join then
+// fails with Conflict if an operator must act (settings, signing key), and otherwise with Unavailable.
 func TestJoinFailsIfPromotionStaysBlocked(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -43,11 +43,11 @@ type Discovery struct {
 	Hello    startup.HelloFunc
 }
 
-// RunLeaderDiscovery asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
-// returns when the node closes.
+// RunLeaderDiscovery asks all known nodes for their voters whenever this node has no leader, and checks whether this node was
+// removed. It returns when the node closes.
 //
-// The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn
-// the leader's name from the others first. startup.Peers remembers the names that it learns.
+// The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn the
+// leader's name from the others first. startup.Peers remembers the learned names.
 func (d *Discovery) RunLeaderDiscovery() {
 	ctx := d.Life.Context()
 	pause := d.ElectionTimeout
@@ -59,8 +59,8 @@ func (d *Discovery) RunLeaderDiscovery() {
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case startup.IsMember(d.Raft.Members(), leader):
-			// A node that is catching up replays old configurations, which may not include the current leader. So keep the
-			// discovered nodes until this node has caught up.
+			// Keep the discovered nodes until this node has caught up. While it catches up, it replays old configurations, which
+			// may not include the current leader.
 			if d.CaughtUp() {
 				d.Others.ClearLearnedPeers()
 			}

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// HelloExchanger sends and handles hellos, the calls outside Raft with which nodes describe themselves. startup.Peers implements it.
+// HelloExchanger sends and handles hellos. A hello is a call outside Raft in which nodes describe themselves. startup.Peers
+// implements the interface.
 type HelloExchanger interface {
 	Hello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.PollResult
 	BuildHelloReply(from string) (startup.HelloReply, error)
@@ -76,14 +77,14 @@ func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 		return
 	}
 	d.original[name] = original
-	// If the node has just restarted, the call came from its previous process, which is marked as a duplicate here. That is
-	// harmless, because that process has exited.
+	// If the node has just restarted, the call came from its previous process. Marking that process as a duplicate is harmless,
+	// because it has exited.
 	if original != caller {
 		d.duplicate[name] = caller
 	}
 }
 
-// FailIfDuplicate fails this node if err, the reply of another node, says that this process is a duplicate.
+// FailIfDuplicate fails this node if err says that this process is a duplicate. err is the error in another node's reply.
 func (d *DuplicateDetector) FailIfDuplicate(err error) {
 	if errors.Is(err, peerrpc.ErrDuplicateNode) {
 		d.Life.Fail(d.CopyError())

@@ -10,8 +10,8 @@ import (
 
 // SafePromoter wraps Raft for raft-autopilot, to make AddVoter safe against concurrent configuration changes.
 //
-// The autopilot's view may be one interval old, and Raft's AddVoter adds any node at any address. So a late promotion could bring
-// back a removed node, or restore the old address of a node that has moved.
+// The autopilot's view may be one interval old, and Raft's AddVoter adds any node at any address. Without this wrapper, a late
+// promotion could bring back a removed node, or restore the old address of a node that has moved.
 type SafePromoter struct {
 	autopilot.Raft
 	Committed CommittedMembersFunc

@@ -56,7 +56,8 @@ func (s *OwnMembership) SetRemovedAccordingToPeers(removed bool) {
 		return
 	}
 
-	// Automatic removal affects only unreachable nodes. So if this node had recent contact with a leader, an operator removed it.
+	// Automatic removal affects only unreachable nodes. If this node had recent contact with a leader, it was reachable, so the
+	// removal came from an operator.
 	kind := event.NodeRemoved
 	if time.Since(s.LastContact()) > awayAfter {
 		kind = event.NodeRemovedWhileAway

@@ -36,15 +36,15 @@ type StoredData interface {
 // StartupCheck verifies this node's data against the other members before the node takes part in Raft.
 //
 // The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's vote
-// could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers the last
-// entry that each other member has applied: its high-water mark (startup.HighWaterMark). A starting node sends the others a
-// hello, a call outside Raft, and each reply contains the starting node's mark. If the node's data end before that mark, they
-// were rolled back.
+// could then elect a leader that lacks entries which the node has acknowledged. To detect a rollback, every member remembers each
+// other member's high-water mark (startup.HighWaterMark). The mark is the last entry that the other member has applied. A
+// starting node sends the others a hello, which is a call outside Raft. Each reply contains the starting node's mark. If the
+// node's data end before that mark, they were rolled back.
 //
-// The peers that know the mark may all be down. So the check also requires that the node's data are not older than its own
+// Because the peers that know the mark may all be down, the check also requires that the node's data are not older than its own
 // backups.
 //
-// The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
+// The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that the check misses.
 type StartupCheck struct {
 	Settings
 	Dir string // this node's data directory, shown in messages
@@ -80,8 +80,8 @@ func (s *StartupCheck) Run() (passed bool) {
 		}
 
 		// A node that is behind its backups requests its own demotion only if the other voters that responded form a majority
-		// without it. Without that majority, the demotion would stay uncommitted, and would keep the node from voting even after
-		// an operator has overruled the backup check.
+		// without this node. If they do not, the demotion would stay uncommitted. It would then keep the node from voting even
+		// after an operator has overruled the backup check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {
@@ -119,7 +119,7 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, e
 
 // requestAdmission asks the leader to demote this node, whose data are older than its backups. It returns ErrRolledBack once a
 // leader has done so, and nil otherwise. The data are marked as rolled back only after the demotion, because the backups alone
-// are no proof: they may come from a test copy of the node, and an operator can overrule them.
+// are no proof. The backups may come from a test copy of the node, and an operator can overrule them.
 func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {

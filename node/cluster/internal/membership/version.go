@@ -21,10 +21,10 @@ import (
 const maxUnlogged = 8192
 
 // CheckClusterVersion returns nil if the leader may raise the cluster version. ownUnlogged is the number of log entries that are
-// missing from the leader's Merkle tree; the other members send that number in their reports.
+// missing from the leader's Merkle tree. The other members send their own numbers in their reports.
 //
-// Every member must have reported recently that its release supports the version. Otherwise the member would stop at the first
-// command of that version.
+// Every member must have reported recently that its release supports the version. A member without that support would stop at the
+// first command of that version.
 func CheckClusterVersion(
 	clusterVersion uint32, leader string, ownUnlogged uint64,
 	members raft.Configuration, reports map[string]report.ReceivedReport, now time.Time,

@@ -3,8 +3,9 @@ package publish
 // This file implements the check that a new leader makes before it signs its first checkpoint.
 //
 // If all disks of the registry were rolled back, no node would know that a longer log was signed before, and the leader would
-// sign a fork. So the leader first consults the witnesses: it requests the latest checkpoint that each has cosigned. If that
-// checkpoint is not part of this log, the witness's reply is an objection, and nothing is signed while an objection is active.
+// sign a fork. To prevent that, the leader first consults the witnesses: it requests the latest checkpoint that each witness has
+// cosigned. If that checkpoint is not part of this log, the witness's reply is an objection. Nothing is signed while an objection
+// is active.
 
 import (
 	"context"
@@ -22,8 +23,8 @@ import (
 
 const errUnconfirmed publicError = "the leader is waiting for a quorum of witnesses and auditors"
 
-// consult returns nil if the checkpoint may be signed: a quorum of witnesses was queried in this term, and none disputes the log.
-// key is the public key with which this node would sign.
+// consult returns nil if the checkpoint may be signed. That requires that a quorum of witnesses was queried in this term, and
+// that no witness disputes the log. The argument "key" is the public key with which this node would sign.
 func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
 	if err := c.checkWitnessesKnown(key); err != nil {
 		return err
@@ -150,7 +151,7 @@ func (c *CosignatureCollector) prepareConsultation(first proof.Checkpoint, key s
 	}
 
 	// A witness reveals its latest size only in reply to a checkpoint that is signed with the current key. If no published
-	// checkpoint is signed with that key, sign one of size 0, which cannot contradict any log.
+	// checkpoint is signed with that key, sign a checkpoint of size 0. Such a checkpoint cannot contradict any log.
 	var err error
 	if last.Key != key {
 		c.consultation.Empty, err = c.LogSigner.SignEmptyCheckpoint(first.Origin)

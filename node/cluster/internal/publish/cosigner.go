@@ -35,10 +35,11 @@ const (
 // WitnessConfigFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
 type WitnessConfigFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 
-// CosignatureCollector gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol;
-// CosignatureCollector decides when to ask, and how long to wait.
+// CosignatureCollector gets checkpoints cosigned by the external witnesses. It decides when to ask, and how long to wait. Package
+// logsigner implements the witness protocol.
 //
-// Only the Sealer's goroutine uses it. The exceptions are UnwitnessedCheckpointCount and Failure, which any goroutine may call.
+// Only the Sealer's goroutine uses a CosignatureCollector. The exceptions are UnwitnessedCheckpointCount and Failure, which any
+// goroutine may call.
 type CosignatureCollector struct {
 	Name          string // this node's name
 	LogSigner     *logsigner.Signer

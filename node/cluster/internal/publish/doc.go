@@ -10,8 +10,8 @@
 //  5. CosignatureCollector collects the witnesses' cosignatures.
 //  6. Publisher proposes the signed checkpoint, so that every node serves it.
 //
-// Two signed checkpoints that contradict each other prove a fork forever, which is why steps 2 and 3 come before signing. The
-// Objections type stops all signing while a witness disputes the log. Signer and WitnessProbe are also health checks.
+// Two signed checkpoints that contradict each other prove a fork forever, which is why steps 2 and 3 come before signing.
+// WitnessObjections stops all signing while a witness disputes the log. Signer and WitnessProbe are also health checks.
 //
 // Start reading at Sealer.
 package publish

@@ -148,7 +148,7 @@ func (n *testNode) wantSigned(want bool) {
 	}
 }
 
-// The next methods implement Leader, Raft and PeerCaller.
+// The next methods implement LeaderAppender, Raft and PeerCaller.
 
 func (n *testNode) Leading() *lifecycle.LeaderTerm { return n.term }
 

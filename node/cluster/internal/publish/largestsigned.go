@@ -1,8 +1,9 @@
 package publish
 
-// This file finds the size of the largest checkpoint (a signed size and root hash of the Merkle log) that any node has signed. A
-// new leader compares it with what the external witnesses claim to have cosigned. The last published checkpoint is not enough:
-// an earlier leader may have signed a larger one, sent it to the witnesses, and failed before publishing it.
+// This file finds the size of the largest checkpoint that any node has signed. A checkpoint is a signed size and root hash of the
+// Merkle log. A new leader compares that size with the sizes that the external witnesses claim to have cosigned. The last
+// published checkpoint is not enough: an earlier leader may have signed a larger one, sent it to the witnesses, and failed before
+// publishing it.
 
 import (
 	"context"
@@ -22,7 +23,7 @@ const FirstConfigurationIndex = 1
 // false if a larger one may exist.
 //
 // A node that once signed may since have been removed, or have lost its disk and rejoined. Both events change the Raft
-// configuration. So the result is certain in only two cases:
+// configuration. The result is therefore certain in only two cases:
 //   - The configuration has never changed.
 //   - A voter has signed under the current configuration. The log only grows, so no earlier checkpoint is larger.
 func (c *CosignatureCollector) largestSigned(ctx context.Context, timeline uint64) (size int64, known bool) {

@@ -14,8 +14,9 @@ func TestLargestCheckpointIsUnknownUnlessAllVotersReply(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
-	// In every case, voter b has signed size 5 under the founding configuration. The largest size is known only if all voters
-	// reply, and the membership has not changed since the founding or since a voter signed in this timeline.
+	// In every case, voter b has signed size 5 under the founding configuration. The largest size is known only if two conditions
+	// hold. All voters must reply. The membership must also be unchanged, either since the founding or since a voter signed in
+	// this timeline.
 	//
 	// configIndex is the index of the current Raft configuration. Each reply carries the configuration index under which the
 	// voter signed.
@@ -87,7 +88,8 @@ func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
 	}
 }
 
-// A follower signs the published checkpoint again to test its key. That must not change what it reports to later leaders.
+// To test its key, a follower signs the published checkpoint again. That signature must not change what the follower reports to
+// later leaders.
 func TestSigningAgainDoesNotChangeConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7

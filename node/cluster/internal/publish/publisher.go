@@ -18,9 +18,10 @@ import (
 // failureLogInterval is how often a persistent failure to publish is logged.
 const failureLogInterval = time.Minute
 
-// Publisher publishes checkpoints of the registry's Merkle log. A checkpoint is the log's signed size and root hash at a seal,
-// which is the leaf that closes a batch of entries. The leader signs the checkpoint, has external servers (the witnesses) cosign
-// it, and commits it through Raft, so that every node serves it. Clients' writes never wait for these steps.
+// Publisher publishes checkpoints of the registry's Merkle log. A checkpoint is the log's signed size and root hash at a seal. A
+// seal is the leaf that closes a batch of entries. The leader signs the checkpoint, and has external servers (the witnesses)
+// cosign it. The leader then commits the checkpoint through Raft, so that every node serves it. Clients' writes never wait for
+// these steps.
 //
 // Only the Sealer's goroutine publishes. HandleRootHashRequest (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {

@@ -26,14 +26,14 @@ const (
 	lateReplyTimeout = time.Second
 )
 
-// RootHashRequest asks a voter for the size and root hash of its log, once it has applied Index.
+// RootHashRequest asks a voter for the size and root hash of its log, once the voter has applied Index.
 //
-// The call has a second job: the leader and the voter swap their objections. An objection arises when a witness, an external
-// server that cosigns checkpoints, claims to have cosigned a checkpoint which this log lacks. The log may then have lost entries,
-// so no leader may sign while there is an objection.
+// The call has a second job: the leader and the voter swap their objections. A witness is an external server that cosigns
+// checkpoints. An objection arises when a witness claims to have cosigned a checkpoint that this log lacks. The log may then have
+// lost entries, so no leader may sign while there is an objection.
 //
-// This call stores the objections on a majority of the voters. A later leader also calls a majority before it signs, so at least
-// one reply tells it of the objections.
+// This call stores the objections on a majority of the voters. A later leader also calls a majority before it signs, so it learns
+// of the objections from at least one reply.
 type RootHashRequest struct {
 	Index      uint64                `cbor:"1,keyasint"`
 	Objections []logsigner.Objection `cbor:"2,keyasint,omitempty"`
@@ -61,7 +61,7 @@ func (p *Publisher) HandleRootHashRequest(ctx context.Context, request RootHashR
 	}
 
 	// The caller treats Signed as the largest checkpoint that this node has signed. If this node may be about to sign a larger
-	// one, it leaves Signed nil, which means unknown.
+	// checkpoint, Signed stays nil, which means unknown.
 	if request.WantSigned && p.LogSigner != nil && !p.maySign() {
 		reply.Signed = p.LogSigner.LastSignedCheckpoint()
 	}
@@ -71,9 +71,10 @@ func (p *Publisher) HandleRootHashRequest(ctx context.Context, request RootHashR
 // maySign reports whether this node may be about to sign a checkpoint: it leads, or it was just deposed and is still inside
 // Publisher.sign.
 //
-// The order of the two checks matters. p.sign sets p.signing, and only then verifies that the node leads. So if the first check
-// finds that the node does not lead, any call of p.sign that can still succeed has already set the flag. If the flag were read
-// first, a leader could enter p.sign and be deposed between the two checks, and both would be false.
+// The order of the two checks matters. p.sign sets the flag p.signing, and only then verifies that the node leads. Suppose that
+// the first check finds that the node does not lead. Any call of p.sign that can still succeed has then already set the flag. If
+// the flag were read first, a leader could enter p.sign and be deposed between the two checks. Both checks would then return
+// false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
 // RootHashCheck compares the log's root hash among the voters, before the leader signs a checkpoint. It is safe for concurrent

@@ -23,7 +23,7 @@ import (
 const idleInterval = time.Second
 
 // resealAfter is how soon a checkpoint without a cosignature quorum is replaced, once the witnesses work again. Clients reject
-// all proofs until it is replaced, and an idle registry would otherwise wait a minute for its next seal.
+// all proofs until that checkpoint is replaced. Without this limit, an idle registry would wait a minute for its next seal.
 const resealAfter = 5 * time.Second
 
 // Sealer seals the log while this node leads, and passes each seal to the Publisher.
@@ -106,8 +106,8 @@ func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration
 	published := s.Publisher.publish(ctx, term)
 	s.logZone(ctx, term)
 
-	// Sleep until the next seal is due. After a failure to publish, new entries must not cut the sleep short, or each of them
-	// would cause another attempt.
+	// Sleep until the next seal is due. After a failure to publish, new entries must not cut the sleep short. Otherwise each new
+	// entry would cause another attempt.
 	due, _ := s.State.NextSealTime()
 	if last := s.State.Log().CurrentPublication(); last != nil && published && s.Publisher.Cosigner.hasRecovered() {
 		if early := last.Time.Add(resealAfter); early.Before(due) {
@@ -133,8 +133,8 @@ func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration
 }
 
 // dryRun checks that a seal could be applied, if this node is the only voter. Unlike other nodes, a sole voter keeps running when
-// it finds a damaged file. If it committed a seal that needs the damaged file, applying the seal would fail, and would fail again
-// at every restart.
+// it finds a damaged file. If it committed a seal that needs the damaged file, it could not apply that seal, either now or after
+// any restart.
 func (s *Sealer) dryRun() error {
 	if !s.IsSoleVoter() {
 		return nil

@@ -65,8 +65,8 @@ func (s *Signer) Fault() error {
 // Slow reports whether signing is currently slow, even if that is not a fault yet.
 func (s *Signer) Slow() bool { return s.latency.SlowStreakDuration() > 0 }
 
-// sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration, which LogSigner records
-// with the signature.
+// sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration. LogSigner records that
+// index with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
 	note, err := s.timedLogSigner().SignWithConfigIndex(checkpoint, s.State.Log(), configIndex)
 	s.signErr.Set(err)
@@ -115,7 +115,7 @@ func (s *Signer) probe(isLeader bool) {
 	s.probeErr.Set(err)
 
 	// Only a successful real signature clears signErr, and only a leader signs. A former leader would keep its last error
-	// forever, so it signs the published checkpoint again to clear the error.
+	// forever. To clear the error, it signs the published checkpoint again.
 	if err == nil && !isLeader && s.signErr.Get() != nil {
 		if err := s.signAgain(published.Checkpoint); err == nil {
 			s.signErr.Set(nil)
@@ -125,8 +125,8 @@ func (s *Signer) probe(isLeader bool) {
 
 // signAgain repeats all steps of signing for a checkpoint that is already published.
 //
-// It passes LogSigner the configuration index of the previous signature, because this node does not lead. A later leader would
-// mistake the current index for proof that a leader has signed under the current configuration (largestsigned.go).
+// Because this node does not lead, it gives LogSigner the configuration index of the previous signature. If it gave the current
+// index, a later leader would wrongly conclude that a leader has signed under the current configuration (largestsigned.go).
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
 	if last := s.LogSigner.LastSignedCheckpoint(); last != nil && last.TimelineNumber == checkpoint.Epoch {

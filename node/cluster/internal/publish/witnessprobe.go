@@ -1,7 +1,7 @@
 package publish
 
-// This file tests the network path to the witnesses: the external servers that cosign each checkpoint (a signed size and root
-// hash of the registry's Merkle log) before the leader publishes it.
+// This file tests the network path to the witnesses. The witnesses are external servers that cosign each checkpoint before the
+// leader publishes it. A checkpoint is a signed size and root hash of the registry's Merkle log.
 
 import (
 	"context"
@@ -90,8 +90,9 @@ func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 
 // probe updates the fault, and reports whether this node reaches a quorum of witnesses.
 func (w *WitnessProbe) probe() bool {
-	// Read the other voters' result before probing. If all witnesses were down during this node's probe and came back just
-	// after it, a later result would show another voter reaching them, and this node would be blamed wrongly.
+	// Read the other voters' result before probing. All witnesses may be down during this node's probe, and come back just after
+	// it. A result that is read afterwards could then show that another voter reaches them, and this node would be blamed
+	// wrongly.
 	other := w.OtherVoterReaching()
 
 	trust, transport := w.Witnesses(w.State.Policy().Country)

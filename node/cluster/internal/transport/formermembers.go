@@ -13,11 +13,12 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// FormerMemberFilter drops Raft messages from the members that a recovery from quorum loss left behind.
+// FormerMemberFilter drops Raft messages from the members that were left behind in a recovery from quorum loss.
 //
-// After the loss of a majority, an operator recovers one node. That node appends a "recovery entry" in a much higher term: a
-// configuration without the lost nodes. If the lost nodes come back, they are still a majority of the old configuration. By
-// Raft's rules they could take the recovered node over, and undo the writes that it has acknowledged since.
+// After the loss of a majority, an operator recovers one node. That node appends a "recovery entry" in a much higher term. The
+// entry is a configuration without the lost nodes. If the lost nodes come back, they are still a majority of the old
+// configuration. By Raft's rules they could take the recovered node over, and undo the writes that it has acknowledged since the
+// recovery.
 //
 // FormerMemberFilter is safe for concurrent use.
 type FormerMemberFilter struct {
@@ -33,7 +34,7 @@ type FormerMemberFilter struct {
 }
 
 // RejectIfForbidden rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's
-// term. The former members would adopt that term, and could then win an election in a later one.
+// term. If they did, the former members would adopt that term, and could then win an election in a later term.
 func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {

@@ -16,8 +16,9 @@ import (
 
 var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
 
-// AppendEntries implements raft.Transport. It records in the ReplicationTracker whether the follower responded, for the health
-// check. It sends nothing after an unhealthy leader has muted itself, so that the followers time out and elect another leader.
+// AppendEntries implements raft.Transport. For the health check, it records in the ReplicationTracker whether the follower
+// responded. It sends nothing after an unhealthy leader has muted itself, so that the followers time out and elect another
+// leader.
 func (f *FilteringTransport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
 ) error {

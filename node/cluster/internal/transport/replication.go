@@ -13,8 +13,9 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// ReplicationTracker tracks whether each follower receives the entries that this node sends as the leader. Filter.AppendEntries
-// supplies the results. An unhealthy leader also uses the tracker to mute itself. It is safe for concurrent use.
+// ReplicationTracker tracks whether each follower receives the entries that this node sends as the leader.
+// FilteringTransport.AppendEntries supplies the results. An unhealthy leader also uses the tracker to mute itself. The tracker is
+// safe for concurrent use.
 type ReplicationTracker struct {
 	Name            string // this node's name
 	ElectionTimeout time.Duration

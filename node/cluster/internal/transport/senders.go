@@ -12,8 +12,8 @@ import (
 )
 
 // AcceptsSender reports whether Raft may receive messages from the named node. Raft itself follows any sender with a later term,
-// and the sender's name in a message is not authenticated. So the network layer calls this method with the name from the sender's
-// certificate (peerrpc.RaftConnFilter).
+// and the sender's name in a message is not authenticated. The network layer therefore calls this method with the name from the
+// sender's certificate (peerrpc.RaftConnFilter).
 //
 // The method blocks until this node takes part in Raft, because only then has this node learned which voters joined while it was
 // down.

@@ -153,8 +153,8 @@ func (f *FilteringTransport) followSnapshotSender(request *raft.InstallSnapshotR
 	f.deliver(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
 }
 
-// refuseSnapshot rejects an InstallSnapshot request in the background. It drains the stream first, or the transport would parse
-// the rest of the snapshot as the next message. Closing the transport ends the goroutine.
+// refuseSnapshot rejects an InstallSnapshot request in a background goroutine. It drains the stream first, because the transport
+// would otherwise parse the rest of the snapshot as the next message. Closing the transport ends the goroutine.
 func refuseSnapshot(rpc raft.RPC, term uint64, err error) {
 	go func() {
 		_, _ = io.Copy(io.Discard, rpc.Reader)
