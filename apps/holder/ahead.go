@@ -74,7 +74,7 @@ func (dev *Device) OpenPassportForRequest(ctx context.Context, r *grant.Request)
 	return p, stop, nil
 }
 
-// cachedStrands returns the wallet directory's strands that are current according to the cached proof.
+// cachedStrands returns those strands in the wallet directory that the cached proof lists as current.
 func (dev *Device) cachedStrands() []registry.Disclosure {
 	kept := dev.cachedRecord(dev.Owner.Passport)
 	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
@@ -142,8 +142,8 @@ func (gs *gates) beginDiscovery(ctx context.Context, running *sync.WaitGroup, pr
 	gs.discovering[at] = begin(running, func() (*vault.Gate, error) { return vault.Discover(ctx, provider, kept, transport) })
 }
 
-// discover returns a provider's gate. It consumes the result of beginDiscovery if the proved record has the same
-// endpoint. Otherwise it fetches the metadata.
+// discover returns a provider's gate. It uses the metadata that beginDiscovery prefetched, if the proved record still has the
+// same endpoint. Otherwise it fetches the metadata itself.
 func (gs *gates) discover(ctx context.Context, provider registry.ID, proved grant.Party) (*vault.Gate, error) {
 	if proved.Record != nil && len(proved.Record.Endpoints) > 0 {
 		at := gateAt{provider, proved.Record.Endpoints[0].URL}

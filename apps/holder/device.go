@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// Device is a wallet directory together with the callbacks and settings that the calling program supplies. It is the
-// entry point for Open, CreateWalletAndPassport and Recover. A Device serves one command. Neither it nor the values that it opens are safe
-// for concurrent use.
+// Device is a wallet directory, together with the callbacks and settings that the calling program supplies. It is the entry point
+// for Open, CreateWalletAndPassport and Recover. A Device serves one command. It is not safe for concurrent use, and neither is a
+// Passport that it opens.
 type Device struct {
 	Owner  walletdir.Owner
 	Wallet *wallet.Wallet // Dir, Trust, Say and Now must be set
@@ -29,10 +29,12 @@ type Device struct {
 	// address, so it is not trusted.
 	Transport func(organisation registry.ID) (http.RoundTripper, error)
 
-	// Send builds a draft with the "next" callback, then signs and submits it, like wallet.Wallet.Send. If an earlier call left
-	// an unconfirmed operation, Send resubmits that operation instead. It sends to Owner.Registry, which changes when the
-	// passport moves. The "about" argument identifies the record to change, and is empty for a create operation. The "taken"
-	// callback runs once the registry has accepted the operation, before the outbox is cleared.
+	// Send builds a draft with the "next" callback, and then signs and submits it, like wallet.Wallet.Send. If an earlier call
+	// left an unconfirmed operation, Send resubmits that operation instead. The destination is Owner.Registry, which changes when
+	// the passport moves.
+	//
+	// The "about" argument identifies the record to change, and is empty for a create operation. The "taken" callback runs once
+	// the registry has accepted the operation, before the outbox is cleared.
 	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 		taken func(registry.ID) error) error
 
@@ -64,7 +66,9 @@ type Device struct {
 	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
 	RevokeOnly bool
 
-	replacesKeys bool // set for a recovery that removes all other devices, which may ignore changes lost in a registry restore
+	// replacesKeys is set for a recovery that removes all other devices. Such a recovery may proceed even if a registry restore
+	// has lost some of the passport's changes.
+	replacesKeys bool
 }
 
 // Passport is an opened passport. Each component calls only the components listed above it.
@@ -179,8 +183,8 @@ func isLoss(err error) bool {
 	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.PermanentlyLost)
 }
 
-// cachedOperations returns the operations in the cached proof of id, if cause shows that the registry is unavailable or has lost
-// those operations. Otherwise it returns nil.
+// cachedOperations returns the operations in the cached proof of id, as a fallback after the error "cause". It returns nil unless
+// that error shows that the registry is unavailable or has lost those operations.
 func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {

@@ -24,8 +24,8 @@ type StrandEditor struct {
 // Edit changes the classes, tags or visibility of a strand. The edit callback receives the strand from the latest record, so that
 // another device's recent changes are preserved.
 //
-// A grant keeps working if it covers all of the strand's new classes. A change of visibility ends the strand's open grants, but
-// the other strands of those grants stay open.
+// A grant keeps working if it covers all of the strand's new classes. A change of visibility ends the strand's open grants. If
+// such a grant also covers other strands, those strands stay open.
 func (ed *StrandEditor) Edit(ctx context.Context, strandID string, edit func(*registry.Strand)) (Strand, error) {
 	d, err := ed.record.strand(strandID)
 	if err != nil {
@@ -93,8 +93,8 @@ func (ed *StrandEditor) confirmClasses(ctx context.Context, strand registry.Stra
 	return ed.device.agree(lines, "Do you want that?")
 }
 
-// keepOthersOpen replaces each open grant that covers the strand with a grant for only its other public strands, if there are
-// any.
+// keepOthersOpen replaces each open grant that covers this strand and other public strands. The new grant covers only the other
+// strands.
 func (ed *StrandEditor) keepOthersOpen(ctx context.Context, strand registry.Strand) error {
 	grants, err := ed.grants.at(ctx, strand.Provider)
 	if err != nil && !ed.grants.runsNoGate(strand.Provider, err) {

@@ -32,9 +32,11 @@ func (ex *Exporter) openOlder(path string) (*copyfile.Reader, error) {
 	return nil, invalid("%s exists and is not a readable copy of your passport, so it is not written over: name another file", path)
 }
 
-// commit moves the new copy to its final name. Data that exists only in the older copy is preserved, unless the holder is known
-// to have deleted or overwritten it. If there is evidence of data loss, the older copy keeps its name, and e.path is set to a new
-// name. If the export is optional and incomplete, and adds nothing to the older copy, it is discarded.
+// commit moves the new copy to its final name. It preserves data that exists only in the older copy, unless the holder is known
+// to have deleted or overwritten that data. If a vault seems to have lost data, the older copy keeps its name, and commit sets
+// e.path to a new name.
+//
+// An optional export is discarded if it is incomplete and adds nothing to the older copy.
 func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	var lack copyfile.MissingData
 	var replaced string // the archive of the older files that the new copy lacks
@@ -124,8 +126,8 @@ func fileKey(s registry.Strand, name string) string {
 // maxNotedDeletions limits the size of copy.json.
 const maxNotedDeletions = 5000
 
-// noteDeletion records a file's deletion for the next export, since a vault remembers a deletion for only four days, if at all.
-// It ignores errors, because the worst result of a missing record is that the export keeps an older copy needlessly.
+// noteDeletion records a file's deletion for the next export, because a vault remembers a deletion for at most four days. It
+// ignores errors: at worst, the export then keeps an older copy needlessly.
 func noteDeletion(dev *Device, s registry.Strand, name string) {
 	note, err := readCopyNote(dev.Wallet.Dir)
 	if err != nil || note.Last == nil {

@@ -30,8 +30,8 @@ func (gr *Grants) FindRevocable(ctx context.Context, searchWords ...string) ([]*
 	return find(all, unreached, searchWords, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
 }
 
-// expiryUnconfirmed reports whether a grant has expired according to the local clock only: its vault has not listed it,
-// and no registry has reported the time. The local clock may be fast, so such a grant must still be revoked.
+// expiryUnconfirmed reports whether only the local clock says that a grant has expired. That is the case if the vault has not
+// listed the grant, and no registry has reported the time. The local clock may be fast, so such a grant must still be revoked.
 func (gr *Grants) expiryUnconfirmed(g *Grant) bool {
 	_, timeKnown := gr.device.Client.Now()
 	return g.Status == string(grant.Expired) && g.held == lifecycle.Unknown && !timeKnown
@@ -72,7 +72,8 @@ const (
 )
 
 // mergeFormer fetches the grants from the holder's former vaults, skipping the providers in the "asked" list. A former vault is
-// one that held a past strand, or that a folder has moved from. It may be permanently gone, so a failure is only a warning.
+// one that held a past strand, or that a folder has moved from. Such a vault may be permanently gone, so a failure is only a
+// warning.
 func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 	for range maxFormer {
 		left := slices.DeleteFunc(slices.Concat(gr.record.everyProvider(), gr.movedFrom),
@@ -127,8 +128,8 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 	return found, nil
 }
 
-// companiesNamed returns the companies with the given name. It returns nil if the name also matches a company identifier or a
-// grant ID, so that a company cannot mislead the holder by using such an ID as its name.
+// companiesNamed returns the companies whose name is the given word. It returns nil if the word also matches a company's
+// identifier or a grant ID. Otherwise a company could mislead the holder by using such an ID as its name.
 func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
 	for _, g := range all {
 		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {

@@ -42,11 +42,11 @@ type Grant struct {
 	renewals []depositNote    // successors that this device has sent to the same vault
 	asked    *string          // first month of data in the approved request; "" for all months; nil if not recorded on this device
 	movable  bool             // another vault would accept a successor
-	receipts []*grant.Receipt // verified, sorted by Seq; only the ending and newly fetched receipts until g.loaded is set
+	receipts []*grant.Receipt // verified, and sorted by Seq. Until g.loaded is set, saved receipts other than the ending are absent.
 	loaded   bool
 	void     []grant.Name // IDs of the receipts from its vault that have invalid signatures
 
-	unreadable bool   // the grant field holds at most an outline: see grant_unreadable.go
+	unreadable bool   // Grant.grant holds at most an outline: see grant_unreadable.go
 	suffix     string // its file's extension; empty means ".json"
 }
 

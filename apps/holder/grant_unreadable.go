@@ -109,8 +109,8 @@ func (st *grantStore) parseListed(provider registry.ID, held vault.Held) (_ *Gra
 // grant is neither saved nor exported.
 func (g *Grant) opaque() bool { return g.unreadable && g.key == "" }
 
-// linkOpaque records an opaque grant as the old grant's successor, if the old grant's ending receipt names it. The receipt is the
-// only source for this link, because the wallet cannot read which grant an opaque grant replaces.
+// linkOpaque links the old grant to its opaque successor, if the old grant's ending receipt names one. The receipt is the only
+// source for this link, because the wallet cannot read which grant an opaque grant replaces.
 func (st *grantStore) linkOpaque(old *Grant) {
 	if old.opaque() { // without this check, a vault could create a cycle of opaque grants
 		return

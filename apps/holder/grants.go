@@ -98,8 +98,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	return append(asked, left...), errors.Join(unreached, cmp.Or(gr.record.unsure, gr.parties.unsure))
 }
 
-// runsNoGate reports whether err means that the provider runs no gate, in which case its strands were added manually. If there is
-// any evidence that the holder has used a gate at this provider, the gate is treated as unreachable instead.
+// runsNoGate reports whether err means that the provider runs no gate. The strands at such a provider were added manually. It
+// returns false if there is any evidence that the holder has used a gate at this provider. That gate then counts as unreachable.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.knownToRunGate(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
@@ -203,8 +203,8 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// takeListed returns the grant for an entry in a vault's listing, and saves the grant or its ending receipt if they are new. The
-// "known" map holds the saved grants for that vault. The boolean result is as in parseListed.
+// takeListed returns the grant for an entry in a vault's listing. It saves the grant and its ending receipt if they are new. The
+// "known" map holds the saved grants for that vault. ok is false if the grant is forged or belongs to another vault.
 func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[grant.Name]*Grant) (g *Grant, ok bool) {
 	g = known[held.Name]
 	if g == nil || g.Text != held.Grant {

@@ -26,8 +26,8 @@ func (gr *Grants) takeEnding(g *Grant, text string) (taken bool) {
 	return taken
 }
 
-// confirmEnds fetches the ending receipts of grants that the vault lists as ended. A company or another device may have ended
-// them, for example. An unexpired grant without such a receipt becomes Unconfirmed.
+// confirmEnds fetches the ending receipts of grants that the vault lists as ended, for example because a company or another
+// device ended them. An unexpired grant without an ending receipt becomes Unconfirmed.
 func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants []*Grant) {
 	if grants == nil {
 		return
@@ -65,7 +65,7 @@ func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// drop marks a grant as dropped, because its vault has lost it and refuses to store it again. If the rejection names a
+// drop marks a grant as dropped, because its vault has lost the grant and refuses to store it again. If the refusal names a
 // successor's vault, drop first fetches that vault's grants.
 func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
 	if e, ok := errors.AsType[*grant.Error](refusal); ok {

@@ -19,9 +19,9 @@ type formerFolders struct {
 	device *Device
 	record *record
 
-	left    []registry.Strand // this device moved the strand out using an export, and must end the folder's grants
-	arrived []registry.Strand // the new gate lists the move from this folder as finished
-	undone  []registry.Strand // a recovery undid the operation that added the folder to the passport
+	left    []registry.Strand // folders that this device left using an export; it must still end their grants
+	arrived []registry.Strand // folders whose move the new gate lists as finished
+	undone  []registry.Strand // folders whose addition to the passport was undone by a recovery
 }
 
 // leftFile is the content of left.json.
@@ -66,8 +66,8 @@ func (fp *formerFolders) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
 }
 
-// undoneStrands returns the strands that were listed only by undone operations. It omits operations so old that every grant on
-// their strands has expired.
+// undoneStrands returns the strands that appear only in operations that were later undone. It skips an operation if it is so old
+// that every grant on its strands has expired.
 func (rec *record) undoneStrands() (list []registry.Strand) {
 	for _, o := range rec.operations {
 		if !o.Undone || o.Operation.Record == nil {
@@ -132,8 +132,8 @@ func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	return err
 }
 
-// beforeReturn ends the old grants on a folder that is about to return to the passport. The folder keeps its path, so any grant
-// that is not ended would work again.
+// beforeReturn ends the old grants on a folder that is about to return to the passport. The folder keeps its path, so those
+// grants would otherwise work again.
 func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if gr.record.has(s) {
 		return nil
@@ -196,8 +196,8 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	return nil
 }
 
-// endStray revokes a stray successor: a grant whose predecessor ended without naming it as the replacement. It also revokes all
-// later successors.
+// endStray revokes a stray successor, and all later successors. A successor is stray if the grant that it replaces has ended
+// without naming it as the replacement.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
 		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",

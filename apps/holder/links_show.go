@@ -104,9 +104,9 @@ func (ls *IdentityLinks) agreedClaims(l *IdentityLink, want grant.LinkAsk, showi
 	return claims, nil
 }
 
-// currentLinks returns the identity links for a grant's successor. These are the holder's current links from the same attestors,
-// with the same values. It fails with Conflict if a link has expired, was removed or has different values, since the holder has
-// not agreed to disclose new values.
+// currentLinks returns the identity links for the successor of the old grant. They are the holder's current links that have the
+// same attestors and values as the old grant's links. It fails with Conflict if a link has expired or was removed. It also fails
+// with Conflict if a link's values have changed, since the holder has not agreed to disclose the new values.
 func (ls *IdentityLinks) currentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
 	if old.grant.Links == nil {
 		return nil, nil

@@ -120,7 +120,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	}
 	for _, f := range files {
 		switch did, err := bring(ctx, f); {
-		case errors.Is(err, errVanished) && !slices.Contains(c.missed, f.Name): // the next listing shows if the file was deleted
+		case errors.Is(err, errVanished) && !slices.Contains(c.missed, f.Name): // the next listing shows whether the file was deleted
 			c.missed = append(c.missed, f.Name)
 			changed = true
 		case errors.Is(err, errVanished), c.source.lost(ctx, err, f, files):
@@ -138,8 +138,10 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 }
 
 // safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
-// last pass. Damaged files must stay. A withheld file must stay unless this device has copied it: an earlier listing may have
-// omitted the file, so that it never reached the target.
+// last pass.
+//
+// Damaged files must stay. A file in c.withheld must stay too, unless this device has copied it. An earlier listing may have
+// omitted that file, in which case it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
 	for _, name := range c.withheld {
@@ -210,7 +212,7 @@ func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool,
 	}
 
 	outdatedCopy := there == was && !c.lossy
-	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // if only the listed digest matches, the copy is corrupt
+	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // if f's digest matches only the listing, the copy is corrupt
 		return true, c.copy(ctx, f, f.Name)
 	}
 
@@ -334,8 +336,8 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	return nil
 }
 
-// transfer copies a file from either folder to the target, and preserves its modification time. It overwrites a file
-// only if the target's last listing had it.
+// transfer copies a file from either folder to the target, and preserves its modification time. It overwrites a target file only
+// if that file was in the target's last listing.
 func (c *copier) transfer(ctx context.Context, from folder, f vault.Item, as string) (sum string, err error) {
 	err = c.device.RetryOnTemporaryError(ctx, func() error {
 		answer, err := from.open(ctx, f)

@@ -14,15 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// PendingRecoverySheet is a recovery sheet that will replace the passport's current one. It is saved before anything is signed, and a
-// repeated command reads it back, so the passport never depends on a key that exists only in memory.
+// PendingRecoverySheet is a recovery sheet that will replace the passport's current one. It is saved before anything is signed,
+// and a repeated command reads the saved sheet. The passport therefore never depends on a key that exists only in memory.
 type PendingRecoverySheet struct {
 	File  string                  // for messages
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon accepts this sheet even if the holder already switched to another new sheet, and a registry restore lost that
-	// switch.
+	// Abandon accepts this sheet even if a registry restore has lost the holder's switch to a different new sheet.
 	Abandon bool
 
 	paper   sheet.Sheet
@@ -82,8 +81,8 @@ func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	return nil
 }
 
-// checkRepeatsLost handles the case that a registry restore has lost an earlier sheet replacement. It then accepts only the sheet
-// from that replacement. With n.Abandon, it accepts any sheet.
+// checkRepeatsLost applies if a registry restore has lost an earlier sheet replacement. It accepts only the sheet from that
+// replacement, unless n.Abandon is set.
 func (n *PendingRecoverySheet) checkRepeatsLost(rec *record) error {
 	lost := walletdir.StrongestKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {
@@ -136,8 +135,8 @@ func (n *PendingRecoverySheet) confirm(rec *record) (*SheetReplacement, error) {
 		return o.Operation.Record != nil && o.Operation.Record.Entitled(n.multikey())
 	})
 
-	// Compute the passport's FinalAt, but ignore the operations after the one that listed the sheet. If only those later
-	// operations are undone, the sheet stays in place.
+	// Compute the passport's FinalAt, but ignore the operations after the one that listed the sheet. Undoing them would not
+	// remove the sheet.
 	done := &SheetReplacement{File: n.File}
 	var stronger jws.Multikey
 	for _, s := range history.Lineage().Undoable(registry.MillisOf(rec.device.clocks().Server), history.Window()) {

@@ -171,7 +171,7 @@ func (ps *parties) nameOf(ctx context.Context, id registry.ID) string {
 	return string(id)
 }
 
-// companyName is like nameOf, for a grant's company. It prefers a saved name, for privacy: the holder has just sent a signed read
+// companyName is like nameOf, for a grant's company. It prefers a saved name, for privacy. The holder has just sent a signed read
 // of the passport, so a lookup would show the registry which companies have the holder's grants.
 func (ps *parties) companyName(ctx context.Context, id registry.ID) string {
 	if _, proved := ps.proved[id]; !proved && ps.companies[id] != "" {

@@ -25,8 +25,8 @@ type RecoverOptions struct {
 	// Key returns the key to sign with. Its argument lists every rotation key that the passport ever had.
 	Key func(among []jws.Multikey) (jws.PrivateKey, error)
 
-	// Choose decides which of the recent changes to undo. The changes before those become final. Choose is not called if nothing
-	// can be undone.
+	// Choose decides which of the recent changes to undo. All changes older than the first undone change become final. Choose is
+	// not called if nothing can be undone.
 	Choose func([]UndoableChange) (UndoChoice, error)
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
@@ -135,7 +135,7 @@ func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverRe
 		return done, err
 	}
 
-	// Save the new proof, unless a restore has lost strands and the old proof is needed to repair them.
+	// Save the new proof, unless a registry restore has lost strands. The old proof is then needed to repair those strands.
 	t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport)
 	if t.Loss == nil && err == nil || t.Loss != nil && !t.Loss.Repairable() {
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // the holder has just reviewed the history
@@ -224,8 +224,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	return d, re.device.Preview(inv.PreviewEffects(d.Content))
 }
 
-// keepPresentKeys reuses this device's existing keys, if the record still lists the device. With new keys, the holder would use
-// up one of the passport's five rotation keys each time they undo their own mistake.
+// keepPresentKeys reuses this device's existing keys, if the record still lists the device. A passport has at most five rotation
+// keys. Without the reuse, the holder would use one up each time they undo their own mistake.
 func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	if re.device.Owner.Keys.Rotation == "" {
 		return
@@ -238,7 +238,7 @@ func (re *Recovery) keepPresentKeys(record *registry.Record) {
 }
 
 // warnOfOtherOwners warns if somebody else may still control the passport after a recovery signed with the given key. It returns
-// the keys that outrank the given key. A recovery keeps them, because they may be the holder's own.
+// the keys that outrank the given key. A recovery keeps those stronger keys, because they may be the holder's own.
 func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	history := re.record.replay
 	if warning := walletdir.CheckOldRecoverySheetIsInvalid(history, re.device.Wallet.Dir); warning != nil {
@@ -284,9 +284,9 @@ func changes(inv *walletdir.StrandInventory, able []registry.EffectiveOperation)
 	return list
 }
 
-// ReviewGrants handles the grants that a removed key has signed. If askHolder is true, the holder decides for each grant whether to
-// reissue it with the same expiry, or to revoke it. Otherwise the grants stay disabled, since a thief may have signed any of
-// them. ReviewGrants returns the grants that have not ended.
+// ReviewGrants handles the grants that a removed key has signed. If askHolder is true, the holder decides for each grant whether
+// to reissue it with the same expiry, or to revoke it. If askHolder is false, the grants stay disabled, since a thief may have
+// signed any of them. ReviewGrants returns the grants that have not ended.
 func (re *Recovery) ReviewGrants(ctx context.Context, askHolder bool) ([]*Grant, error) {
 	all, unreached := re.grants.List(ctx)
 	var left []*Grant
@@ -310,7 +310,7 @@ func (re *Recovery) ReviewGrants(ctx context.Context, askHolder bool) ([]*Grant,
 }
 
 // CanReissue reports whether the passport still lists a grant's strands at the grant's vault. It returns false if a recovery has
-// undone the strands' move to that vault, which would then reject a successor.
+// undone the strands' move to that vault. The vault would then reject a successor.
 func (re *Recovery) CanReissue(g *Grant) bool {
 	if re.record.unsure != nil { // only the vault can tell
 		return true

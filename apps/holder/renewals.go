@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// A renewal is recorded in the old grant's file before it is sent. Otherwise a renewal that reaches the gate late could
-// survive the old grant's revocation, or stay in force alongside the successor from a retry.
+// A renewal is recorded in the old grant's file before it is sent, because it may reach the gate late. If it were not recorded, a
+// late renewal could survive the old grant's revocation, or stay in force alongside the successor from a retry.
 
 // renewalsInFlight yields the old grant's recorded renewals that the vault has neither confirmed nor listed, but may still
 // receive.

@@ -54,8 +54,8 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 	return nil
 }
 
-// uploadName returns the name under which to upload a file, or "" if the file is already stored. It never returns a name that
-// would overwrite an intact file with different content. That file may be a newer version, which an interrupted move has copied.
+// uploadName returns the name under which to upload a file, or "" if the file is already stored. The upload must never overwrite
+// an intact file that has different content, because an interrupted move may have copied a newer version to that name.
 func (r rescue) uploadName(ctx context.Context, f copyfile.File) (as string, _ error) {
 	for _, as := range []string{f.Name, conflictName(f.Name, f.SHA256)} {
 		there, err := r.targetDigest(ctx, as)

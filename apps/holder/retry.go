@@ -37,9 +37,8 @@ type retrying struct {
 	device *Device
 }
 
-// send retries a GET once if the connection breaks during the response header, which is where most breaks happen with many small
-// files. Nothing else covers this case: net/http retries only if no byte has arrived, and a download resumes only within the
-// body.
+// send retries a GET once if the connection breaks during the response header. With many small files, most breaks happen there.
+// Nothing else covers this case: net/http retries only if no byte has arrived, and a download resumes only within the body.
 func (t retrying) send(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet {
 		return t.next.RoundTrip(r)

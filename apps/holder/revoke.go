@@ -76,8 +76,8 @@ func (rv *GrantRevoker) revokeChain(ctx context.Context, g *Grant) (ended []*Gra
 	return ended, failed
 }
 
-// successors returns the grants that replace g, including renewals in flight. It queries the successor's vault if
-// needed, since another device may have issued the successor at a vault that the holder has since left.
+// successors returns the grants that replace g, including renewals in flight. If needed, it also queries the vault of g's
+// successor. Another device may have issued that successor at a vault that the holder has since left.
 func (rv *GrantRevoker) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
 	err := rv.store.open()
 	end := g.end()
@@ -116,8 +116,8 @@ func (rv *GrantRevoker) revokeOne(ctx context.Context, g *Grant) error {
 	})
 }
 
-// endEach calls end for each grant, and stops at the first error. It continues after a missing receipt (see
-// IsRevokedWithoutReceipt), since the other grants must end too. Missing receipts are reported only if there is no other error.
+// endEach calls end() for each grant, and stops at the first error. A missing receipt (see IsRevokedWithoutReceipt) does not stop
+// it, since the other grants must end too. Missing receipts are reported only if there is no other error.
 func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	for _, g := range grants {
 		err := end(g)
@@ -247,12 +247,12 @@ func (rv *GrantRevoker) RevokeStrandGrants(ctx context.Context, isStrand func(re
 }
 
 // revokeOpenGrants revokes the open grants on a strand whose visibility is changing. An open grant has no effect while its strand
-// is private. If it were kept, it would expose the private files to everybody as soon as the strand became public again.
+// is private. But as soon as the strand became public again, the grant would expose the private files to everybody.
 func (rv *GrantRevoker) revokeOpenGrants(ctx context.Context, s registry.Strand) error {
 	return rv.awaitingVault().revokeOn(ctx, s, func(g *Grant) bool { return g.Grantee == grant.Anyone })
 }
 
-// revokeOn revokes the grants on a strand that match pick.
+// revokeOn revokes each grant on a strand for which pick() returns true.
 func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick func(*Grant) bool) error {
 	grants, err := rv.grants.at(ctx, s.Provider)
 	if err != nil && !rv.grants.runsNoGate(s.Provider, err) {

@@ -16,13 +16,13 @@ func (cs *GrantIssuer) originalGrant(g *Grant) *Grant {
 	return g
 }
 
-// decided reports whether the holder, by approving g, has already decided on everything in ask. That is so if ask adds no strands
-// and no earlier months (FORMAT.md, "Sign-in").
+// decided reports whether the holder's approval of g already settles everything in the request "ask". It does if the request adds
+// no strands and no earlier months (FORMAT.md, "Sign-in").
 func (cs *GrantIssuer) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
 
-// asksEarlier reports whether ask starts at an earlier month than the request for which the holder approved g.
+// asksEarlier reports whether the request "ask" starts at an earlier month than the request that led to g.
 func (cs *GrantIssuer) asksEarlier(g *Grant, ask grant.Ask) bool {
 	asked := cs.originalGrant(g).asked
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
@@ -41,7 +41,7 @@ func (cs *GrantIssuer) added(g *Grant, ask grant.Ask) []registry.Strand {
 	return cs.fitting(ask, func(s registry.Strand) bool { return slices.ContainsFunc(s.Class, isNew) })
 }
 
-// fitting returns the current strands that ask covers and for which test returns true.
+// fitting returns the current strands that the request "ask" covers, and for which test() returns true.
 func (cs *GrantIssuer) fitting(ask grant.Ask, test func(registry.Strand) bool) (strands []registry.Strand) {
 	for _, d := range cs.record.strands() {
 		if ask.Covers(d.Strand.Class) && test(d.Strand) {

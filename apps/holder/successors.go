@@ -130,8 +130,9 @@ func (su *GrantReplacer) moved(ctx context.Context, old *Grant, provider registr
 	return c, err
 }
 
-// replace replaces old with a grant whose content is want (see lifecycle.NextReplacementStep). If a step fails after the
-// successor is live, replace returns the successor and the error. On errOvertaken, any uploaded successor has been revoked.
+// replace replaces the old grant with one that has the content "want" (see lifecycle.NextReplacementStep). If a step fails after
+// the successor is live, replace returns both the successor and the error. If the error is errOvertaken, any uploaded successor
+// has been revoked.
 func (su *GrantReplacer) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {

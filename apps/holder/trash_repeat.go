@@ -21,8 +21,9 @@ type undeleteNote struct {
 	Replaces string    `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
 }
 
-// restoreOnce restores a single version, and is safe to retry. An undelete moves the current file to the trash, as its newest
-// version. A retry after a lost response would select that version, so restoreOnce first checks for an earlier success.
+// restoreOnce restores a single version, and is safe to retry. An undelete moves the current file to the trash, where it becomes
+// the newest deleted version. After a lost response, a plain retry would restore that version by mistake. So restoreOnce first
+// checks whether an earlier attempt succeeded.
 func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel UndeleteSelection,
 	chosen []TrashItem) ([]TrashItem, error) {
 	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")

@@ -204,7 +204,8 @@ func (c *Collector) refreshCompany(ctx context.Context, id registry.ID) {
 	}
 }
 
-// fetch returns a company's new cache entry, or nil to drop the entry, and the result label for the fetch metric.
+// fetch returns a company's new cache entry, and the "result" label for the fetch metric. A nil entry means that the company's
+// offers must be dropped.
 func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *held, result string) {
 	proved, err := c.source.Prove(ctx, id)
 	party := resolver.Party(proved, err)

@@ -14,7 +14,7 @@ import (
 const FetchTimeout = 10 * time.Second
 
 // FetchOffersFile downloads the offers file from a company's accredited domain. Pass the result to grant.CheckOffers. The company
-// chooses the address, so transport must guard against SSRF (see package fetch). Fetch returns the same errors as DownloadFile.
+// chooses the address, so the transport must guard against SSRF (see package fetch). The errors are the same as for DownloadFile.
 func FetchOffersFile(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()

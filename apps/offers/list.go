@@ -1,6 +1,6 @@
-// Package offers delivers companies' offers to holders. Fetch downloads one company's offers. A Collector gathers all companies'
-// offers into a List, which the wallet host serves. Rank matches a List against the holder's tags and wishes, on the holder's own
-// machine. Start reading at list.go.
+// Package offers delivers companies' offers to holders. FetchOffersFile downloads one company's offers. A Collector gathers all
+// companies' offers into a List, which the wallet host serves. Rank matches a List against the holder's tags and wishes, on the
+// holder's own machine. Start reading at list.go.
 package offers
 
 import (
@@ -28,8 +28,8 @@ type List struct {
 	Omitted   int       `json:"omitted,omitzero"` // number of valid offers dropped to fit the size limits
 }
 
-// Company holds one company's offers, and its record as verified by the wallet host. Including the record saves the wallet a
-// lookup, which would reveal to the host which offers the holder views.
+// Company holds one company's offers, and its record as verified by the wallet host. The record is included so that the wallet
+// need not look it up. A lookup would reveal to the host which offers the holder views.
 type Company struct {
 	ID             registry.ID              `json:"id"`
 	Record         jsontext.Value           `json:"record"` // the exact bytes that were signed

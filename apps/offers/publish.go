@@ -27,7 +27,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 		}
 		c.listed.Set(float64(count))
 
-		if !wait(ctx, time.After(4*time.Since(began))) { // publishing can take a second, so limit it to 20% of the time
+		if !wait(ctx, time.After(4*time.Since(began))) { // publishing can take a second, so spend at most 20% of the time on it
 			return
 		}
 		select {

@@ -24,12 +24,13 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// WithKeyVerification wraps an OpenAppFunc so that it runs only once the organisation's verified record lists the server's signing
-// key. Until then, requests get status 503.
+// WithKeyVerification wraps an OpenAppFunc. The wrapped function does not run until the organisation's verified record lists the
+// server's signing key. Until then, requests get status 503.
 //
-// The wrapper also sets Server.Resolver and counts public requests. A positive requestsPerSecond limits each client address to that
-// many requests per second. From the wrapped OpenAppFunc's AppHooks, the wrapper uses only Public, Admin, Run, Close, Checks and
-// Describe.
+// The wrapper also sets Server.Resolver and counts public requests. A positive requestsPerSecond limits each client address to
+// that many requests per second.
+//
+// Of the AppHooks that the wrapped function returns, the wrapper uses only Public, Admin, Run, Close, Checks and Describe.
 func WithKeyVerification(open OpenAppFunc, requestsPerSecond float64) OpenAppFunc {
 	return (&proved{openRole: open, rate: requestsPerSecond}).open
 }
@@ -69,8 +70,8 @@ func (p *proved) open(_ context.Context, s *Server) (*AppHooks, error) {
 		}}, nil
 }
 
-// NewOutageTolerantResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, it serves cached
-// proofs up to maxStale old. The caller must close it.
+// NewOutageTolerantResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, the new
+// resolver serves cached proofs that are at most maxStale old. The caller must close the resolver.
 func (s *Server) NewOutageTolerantResolver(maxStale time.Duration) *resolver.Resolver {
 	options := s.resolving
 	options.MaxStale = maxStale

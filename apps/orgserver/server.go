@@ -42,7 +42,7 @@ type Server struct {
 }
 
 // AppHooks holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
-// Describe is optional only with WithKeyVerification.
+// Describe is required too, unless the application uses WithKeyVerification.
 type AppHooks struct {
 	server.Parts
 	Admin http.Handler // serves the admin socket: see package adminrpc
@@ -51,8 +51,8 @@ type AppHooks struct {
 // OpenAppFunc opens an application's data, and returns its handlers. The context is cancelled when the server stops.
 type OpenAppFunc func(context.Context, *Server) (*AppHooks, error)
 
-// Open opens the application. It returns the application's handlers and hooks, combined with those common to all organisations'
-// servers. The public address serves no metrics, because they would reveal when customers are active.
+// Open opens the application. It returns the application's handlers and hooks, combined with those that every organisation's
+// server has. The public address serves no metrics, because metrics would reveal when customers are active.
 func (s *Server) Open(ctx context.Context, open OpenAppFunc) (*server.Parts, error) {
 	if err := s.Registries.open(s.Listener.DataDir(), s.Metrics, s.Log); err != nil {
 		return nil, err

@@ -43,8 +43,8 @@ func (s *Shop) offer(mux *http.ServeMux) {
 	mux.HandleFunc("GET /accepted", v.accepted)
 }
 
-// accepted handles the wallet's response. Anyone can send the response's URL to another person, so the visitor may not
-// be the holder. Therefore this handler neither reads nor sets the cookie, and shows nothing from the vault.
+// accepted handles the wallet's response. Anyone can send the response's URL to another person, so the visitor may not be the
+// holder. This handler therefore neither reads nor sets the cookie, and shows nothing from the vault.
 func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	access, offer, err := v.offers.Accept(r.Context(), r.URL.Query())
 	if err == nil {

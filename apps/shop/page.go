@@ -175,7 +175,7 @@ var pageText string
 
 var pageTemplate = template.Must(template.New("page").Parse(pageText))
 
-// WriteHTML writes a page for a browser. Package html/template escapes the vault's data, so it cannot inject markup.
+// WriteHTML writes a page for a browser. Package html/template escapes the vault's data, so the data cannot inject markup.
 func WriteHTML(w http.ResponseWriter, _ *http.Request, p Page) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'")

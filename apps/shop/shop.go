@@ -89,8 +89,8 @@ func (s *Shop) Handler() http.Handler {
 	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// fail shows an error page. It also ends the session if a device has been removed from the passport: either the one that signed
-// in, or the one that signed the grant.
+// fail shows an error page. It also ends the session if the passport no longer lists the device that signed in, or the device
+// that signed the grant.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)
@@ -208,8 +208,8 @@ func (s *Shop) verify(ctx context.Context, request *grant.Request, answer url.Va
 	return signIn.Access, nil
 }
 
-// accessOf returns the vault access stored in the browser's session, or nil. It refreshes the cached passport, so that a removed
-// device is signed out on its next request instead of up to a minute later.
+// accessOf returns the vault access stored in the browser's session, or nil. It also refreshes the cached passport. A removed
+// device is therefore signed out on its next request, instead of up to a minute later.
 func (s *Shop) accessOf(r *http.Request) *company.Access {
 	_, v := s.visitOf(r)
 	if v.access == nil {
@@ -261,7 +261,8 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// visitOf finds a visit by the request's cookie. A value in the URL would let an attacker attach a grant to someone else's visit.
+// visitOf finds a visit by the request's cookie. If the visit's ID were in the URL instead, an attacker could attach a grant to
+// someone else's visit.
 func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
 
 func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {

@@ -53,10 +53,11 @@ type Rows interface {
 	// View runs fn with read-only access. fn sees every Update that returned before View was called, on any gate, and sees only
 	// durable writes. The reads of one View need not come from one snapshot.
 	View(ctx context.Context, fn func(Reader) error) error
-	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is written and fn's error
-	// is returned unchanged. Other Updates may have to wait for fn, so keep it short.
+	// Update runs fn once. The writes of fn are atomic, and are durable when Update returns. Other Updates may have to wait for
+	// fn, so keep it short.
 	//
-	// ErrFull also means that nothing was written. After any other error, the writes may or may not have been made.
+	// If fn fails, nothing is written and fn's error is returned unchanged. ErrFull also means that nothing was written. After
+	// any other error, the writes may or may not have been made.
 	Update(ctx context.Context, fn func(Tx) error) error
 	// Snapshot is like View, but reads one consistent state. It is for backups, and may run for a long time.
 	Snapshot(ctx context.Context, fn func(Reader) error) error
@@ -100,9 +101,9 @@ type Reader interface {
 // Tx reads and writes rows. Its reads see its own writes.
 type Tx interface {
 	Reader
-	// Lock waits until no other Update holds the lock with this name, and holds it until the transaction ends. Later reads
-	// see everything that the lock's earlier owners wrote. Updates that take several locks must all take them in the same
-	// order.
+	// Lock waits until no other Update holds the lock with this name. It then holds the lock until the transaction ends. Reads
+	// after Lock see everything that the lock's earlier owners wrote. Updates that take several locks must all take them in the
+	// same order.
 	Lock(name string) error
 	// Put stores a copy of value, which may be empty. The key must pass CheckKey.
 	Put(key string, value []byte) error
@@ -123,13 +124,13 @@ type Blobs interface {
 	// deleted during the listing. It skips anything that is not a blob.
 	//
 	// With each name, fn receives a position from which to resume. Resuming never skips a later name, but may repeat earlier
-	// ones. It is just as safe to resume from a prefix of the position string. The empty position is the beginning.
+	// ones. The same holds when resuming from any prefix of the position string. The empty position is the beginning.
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 
-// HeartbeatStore is implemented by a Blobs on a remote server, which both a gate and a restored copy of it can reach. A running
-// gate keeps rewriting its heartbeat, a short text that is not listed as a blob. The owner argument must consist of letters and
-// digits.
+// HeartbeatStore is implemented by a Blobs on a remote server. Both a gate and a restored copy of that gate can reach such a
+// server. A running gate keeps rewriting its heartbeat, a short text that is not listed as a blob. The "owner" argument must
+// consist of letters and digits.
 type HeartbeatStore interface {
 	// ReadHeartbeat returns the text last written, or ErrNotFound.
 	ReadHeartbeat(ctx context.Context, owner string) (string, error)

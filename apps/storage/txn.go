@@ -79,8 +79,8 @@ type KeyValue[V any] struct {
 	Value V
 }
 
-// ScanRows returns at most limit rows with the prefix, whose keys are greater than prefix+afterKey. If beforeKey is not empty, the keys
-// must also be less than prefix+beforeKey.
+// ScanRows returns at most "limit" rows that have the prefix. Their keys are greater than prefix+afterKey. If beforeKey is not
+// empty, their keys are also less than prefix+beforeKey.
 func ScanRows[V any](t *Txn, prefix, afterKey, beforeKey string, limit int) (rows []KeyValue[V]) {
 	if t.err != nil {
 		return nil

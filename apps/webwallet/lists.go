@@ -15,10 +15,11 @@ import (
 )
 
 // To list its vaults, a registry must examine all its organisations, which can take minutes. All browsers therefore share one
-// scan per country, and the scan outlives the requests that triggered it. Until it finishes, browsers get the previous list.
+// scan per country, and the scan outlives the requests that triggered it. Until the scan finishes, browsers get the previous
+// list.
 const (
 	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
-	keptPerScan  = 10               // a complete list's cache time, as a multiple of its scan's duration
+	keptPerScan  = 10               // a complete list is cached for this many times the duration of its scan
 	listWait     = 4 * time.Second  // how long requests wait for a scan, measured from the first request
 	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // a list older than this is not served
@@ -173,7 +174,7 @@ func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
 		next.backoff = min(max(keptPerScan*took, 2*l.backoff, idleRetry), idleKept)
 		next.keptIdle = next.backoff
 	}
-	if l.asked.IsZero() && (!ok || took < listWait) { // after a failed or fast prefetch, the first visitor gets a fresh list
+	if l.asked.IsZero() && (!ok || took < listWait) { // if a prefetch failed or was fast, the first visitor triggers a new scan
 		next.kept = 0
 	}
 
@@ -182,7 +183,7 @@ func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
 }
 
 // fillGaps adds the previously known entries that a failed scan did not find. It verifies each entry again, because the scan may
-// have omitted it on purpose: the organisation may have been suspended.
+// have omitted the organisation on purpose, for example after a suspension.
 func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.Country, found, known []provider) []provider {
 	ctx, cancel := context.WithTimeout(ctx, gapsTimeout)
 	defer cancel()

@@ -68,7 +68,7 @@ func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result,
 	return c.host.resolver.FindBypassingCache(ctx, id)
 }
 
-// Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could make
+// Transport allows localhost only if all countries are test countries. Without this rule, a company in a test country could make
 // a public wallet host connect to the host's own local ports.
 func (c companies) Transport(ctx context.Context) http.RoundTripper {
 	if _, only := c.host.testCountries(ctx); only {

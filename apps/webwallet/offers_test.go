@@ -37,8 +37,8 @@ func TestHostServesOfferList(t *testing.T) {
 	}
 }
 
-// Offers are never fetched from a private address, except that a host which trusts only test countries (such as xz) may fetch
-// from localhost. The test runs its own server on a private address, and counts the connections to it.
+// A host never fetches offers from a private address, with one exception: it may fetch from localhost if it trusts only test
+// countries, such as xz. The test runs its own server on a private address, and counts the connections to that server.
 func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	var dialled atomic.Int32
 	private := httptest.NewUnstartedServer(http.NotFoundHandler())

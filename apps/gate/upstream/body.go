@@ -8,8 +8,8 @@ import (
 
 // upload is the body of a request to the upstream. It wraps the body of the client's request to the gate.
 //
-// If the upstream responds early, the HTTP transport may keep reading after the gate's handler has returned, which net/http
-// forbids. The end method therefore makes further reads fail.
+// If the upstream responds early, the HTTP transport may keep reading the body after the gate's handler has returned. Package
+// net/http forbids such reads, so upload.end makes them fail.
 type upload struct {
 	mu    sync.Mutex // held during a Read, so that upload.end waits for the Read
 	from  io.Reader

@@ -65,7 +65,7 @@ func (v *Client) PagingTestFileCount(ctx context.Context, dir string) int {
 // VerifyListAndDelete tests that the upstream returns complete listings and really deletes files. To test paging, it creates the
 // given number of small files in a scratch folder, and removes them afterwards.
 //
-// The scratch folder is created in the root. If the gate may not write there, it uses the fallback folder, whose path is empty or
+// The scratch folder is created in the root, or in fallbackDir if the gate may not write to the root. fallbackDir is empty or
 // ends in a slash.
 //
 // The error is ErrNoListing, ErrNoScratch, or an error that names the failed request.

@@ -20,8 +20,8 @@ type folder struct {
 	dav bool   // the server supports WebDAV's PROPFIND
 }
 
-// open returns the folder dir, and detects whether the server speaks WebDAV. With create, it creates a missing folder, but
-// never the root.
+// open returns the folder dir, and detects whether the server speaks WebDAV. If "create" is true, open creates a missing folder,
+// but never the root.
 func (v *Client) open(ctx context.Context, dir string, create bool) (folder, error) {
 	f := folder{Client: v, dir: dir}
 	status, err := v.status(ctx, propfindRequest(dir))
@@ -84,7 +84,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return kindFile, nil
 	case status/100 == 3 && isFolder(resp.Header.Get("Location")):
 		return kindFolder, nil
-	case isAbsent(status) && !f.dav: // in Solid, "a" and "a/" are two names, of which only one can exist
+	case isAbsent(status) && !f.dav: // Solid treats "a" and "a/" as different names, but allows only one of them to exist
 		status, err := f.status(ctx, request{method: http.MethodHead, path: path + "/"})
 		if succeeded(status) {
 			return kindFolder, nil
@@ -94,7 +94,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return kindAbsent, nil
 	}
 
-	// Any other status is a failure. It is the client's error if the cause is an unusual name that the server rejects.
+	// Any other status is a failure. If the server rejects an unusual name, the failure is the client's fault.
 	dir := parent(path)
 	if name := path[len(dir):]; !isPortable(name) && f.refusesName(ctx, resp.StatusCode, dir) {
 		return kindAbsent, errName(name, "refuses")

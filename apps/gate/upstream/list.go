@@ -61,8 +61,8 @@ func (v *Client) ListIncludingInvalidNames(ctx context.Context, dir string) ([]I
 }
 
 // ListSubfolder is like ListIncludingInvalidNames, but lists the named subfolder of dir, or dir itself if name is empty. Both dir
-// and name end in a slash. A missing subfolder is reported as empty, unless its parent lists it, in which case the error is
-// ErrListedFolderMissing.
+// and name end in a slash. A missing subfolder is reported as empty. However, if the parent's listing includes the missing
+// subfolder, the error is ErrListedFolderMissing.
 func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {
@@ -103,8 +103,8 @@ func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path s
 	return "", err
 }
 
-// maxSearched is the maximum number of folders that HasFiles lists. HasFiles runs at the end of a move. The limit keeps the end
-// of a small move about as cheap as deleting the whole folder.
+// maxSearched is the maximum number of folders that HasFiles lists. HasFiles runs at the end of a move. With this limit,
+// finishing a small move costs about as much as deleting the whole folder.
 const maxSearched = 3
 
 // HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder that cannot
@@ -170,8 +170,8 @@ func (v *Client) listExisting(ctx context.Context, dir string) ([]Item, error) {
 
 	switch {
 	case isAbsent(resp.StatusCode) && (davStatus == http.StatusForbidden || davStatus/100 == 3):
-		// The PROPFIND was forbidden or redirected, so only the GET returned 404. That does not prove that the folder is absent,
-		// because Apache returns 404 for a GET of any folder.
+		// The GET returned 404, but the PROPFIND was forbidden or redirected. The 404 alone does not prove that the folder is
+		// absent, because Apache returns 404 for a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
 		// Trust the 404 only if the root exists. A server without folders cannot list at all.

@@ -116,7 +116,8 @@ type listFunc func(ctx context.Context, dir string) ([]Item, error)
 // listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
 func (f folder) listedName(ctx context.Context, dir, name string, list listFunc) (string, error) {
 	// A listing can be long, so try a shortcut. A portable name or an e-mail address can differ from the stored name only in
-	// case. If the name with swapped case does not exist, the server is case-sensitive, and so the name is exact.
+	// case. Request the name with its case swapped. If that name does not exist, the server is case-sensitive, and the original
+	// name is exact.
 	if isPortable(name) || addressNames.MatchString(name) {
 		swapped := strings.Map(swapCase, name)
 		if swapped == name {

@@ -14,7 +14,7 @@ import (
 )
 
 // Delete removes the file with this name in the folder dir. It never removes a folder, or a file whose name is spelled
-// differently. The optional precondition works as in Upload. A rejected request returns a *grant.Error.
+// differently. The optional precondition works like Upload.Check. A rejected request returns a *grant.Error.
 func (v *Client) Delete(ctx context.Context, dir, name string, precondition func(old *File) error) error {
 	if err := checkFile(dir, name); err != nil {
 		return err
@@ -88,8 +88,8 @@ func (v *Client) cleanUp(ctx context.Context, path string) {
 	_ = v.remove(ctx, path)
 }
 
-// RemoveAll removes a folder with its contents. A missing folder is not an error. It is an error if the folder still lists
-// children afterwards. The result is only as reliable as the upstream's listings: see VerifyListAndDelete.
+// RemoveAll removes a folder with its contents. A missing folder is not an error. RemoveAll fails if the upstream still lists
+// children of the folder afterwards. The result is only as reliable as the upstream's listings: see VerifyListAndDelete.
 func (v *Client) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
@@ -109,8 +109,8 @@ func (v *Client) RemoveAll(ctx context.Context, dir string) error {
 	return err
 }
 
-// remove deletes a file or a folder. A 404 counts as success, but only if the server's root exists: a proxy in front of a
-// dead server answers 404 too, and the file would then survive.
+// remove deletes a file or a folder. A 404 counts as success only if the server's root exists. A proxy in front of a dead server
+// also answers 404, although the file still exists.
 func (v *Client) remove(ctx context.Context, path string) error {
 	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
 	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders

@@ -43,9 +43,9 @@ func (v *Client) checkRoot(ctx context.Context) error {
 	}
 	discard(resp)
 
-	// A 404 for the root is normal on a plain HTTP store, but on a WebDAV or Solid server it means that the root is missing. A
-	// WebDAV server is recognised by its 404 to the PROPFIND, and a Solid server by its Link header, which it sends even for an
-	// absent resource.
+	// A 404 for the root is normal on a plain HTTP store. On a WebDAV or Solid server, it means that the root is missing. A
+	// WebDAV server is recognised by its 404 to the PROPFIND. A Solid server is recognised by the Link header, which it sends
+	// even for an absent resource.
 	solid := resp.Header.Get("Link") != ""
 	switch status := resp.StatusCode; {
 	case isAbsent(status) && (isAbsent(davStatus) || solid):
@@ -65,8 +65,8 @@ func (v *Client) HasFolder(ctx context.Context, dir string) (bool, error) {
 		return false, err
 	}
 
-	// v.open sends a PROPFIND, and sets f.dav if that finds the folder. If f.dav is not set, try HEAD, because the server may not
-	// support WebDAV.
+	// v.open sends a PROPFIND, and sets f.dav if the PROPFIND finds the folder. If f.dav is not set, try HEAD, because the server
+	// may not support WebDAV.
 	const create = false
 	f, err := v.open(ctx, dir, create)
 	if err != nil || f.dav {

@@ -1,9 +1,10 @@
-// Package upstream is the gate's client for an existing storage server behind it, the upstream: a WebDAV server, a Solid server,
-// or any store that speaks GET, PUT and DELETE. Start reading at Client.
+// Package upstream is the gate's client for an upstream: an existing storage server behind the gate. That can be a WebDAV server,
+// a Solid server, or any store that speaks GET, PUT and DELETE. Start reading at Client.
 //
 // The gate decides who may do what. This package makes sure that the upstream learns nothing about the gate's client except the
-// request itself, and that the client learns nothing about the upstream except the file. Put and Delete verify what the upstream
-// does, VerifyListAndDelete tests its listings and deletions, and Check also reports its quirks.
+// request itself, and that the client learns nothing about the upstream except the file. Client.Put and Client.Delete verify what
+// the upstream does. Client.VerifyListAndDelete tests the upstream's listings and deletions, and Client.Check also reports its
+// quirks.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
 package upstream
@@ -62,8 +63,10 @@ type Options struct {
 	SpoolDir string
 }
 
-// Client is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
-// space. They are meant for the provider's server log: they never contain the credential, but may contain the upstream's address.
+// Client is a client for one upstream. It is safe for concurrent use.
+//
+// Its errors wrap storage.ErrFull if the upstream has no space. The errors are meant for the provider's server log: they never
+// contain the credential, but may contain the upstream's address.
 type Client struct {
 	base       url.URL // its path ends in a slash
 	options    Options
@@ -99,8 +102,8 @@ func New(rootURL string, o Options) (*Client, error) {
 		t.Proxy = nil
 		t.MaxIdleConnsPerHost = 256
 		t.TLSHandshakeTimeout = o.Timeout
-		// Apache and Node close an idle connection after 5 s. An upload on a connection that they are closing cannot be
-		// retried.
+		// Apache and Node close an idle connection after 5 s, so close it first. An upload cannot be retried if the server closes
+		// its connection at the same moment.
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = outbound.WrapWithFailover(t)
 	}
@@ -190,8 +193,8 @@ type request struct {
 	length       int64       // length of the body; -1 if unknown
 }
 
-// send makes a request, and follows no redirect. The caller must close the response body. After that Close, r.body is not read
-// again.
+// send makes a request, and follows no redirect. The caller must close the response body. Once the response body is closed,
+// r.body is not read again.
 func (v *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	if v.trial != nil {
 		return v.trial.sendWithRetry(ctx, r, v.sendOnce)

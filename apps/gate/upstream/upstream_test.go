@@ -63,8 +63,8 @@ func TestOnlyAllowlistedHeadersAreForwarded(t *testing.T) {
 	}
 }
 
-// A path never reaches the server if it is malformed or too long, could leave its folder, or names a file that servers
-// interpret, such as .acl, .meta or .htaccess.
+// The client sends no request for a path that is malformed or too long, or that could leave its folder. The same holds for files
+// that servers interpret, such as .acl, .meta and .htaccess.
 func TestUnsafePathsAreRejectedWithoutRequest(t *testing.T) {
 	v := newClient(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
 	for _, path := range []string{
@@ -91,7 +91,7 @@ func TestUnsafePathsAreRejectedWithoutRequest(t *testing.T) {
 	}
 }
 
-// New accepts only plain HTTP(S) URLs, and its errors do not leak the secret, here "hunter2".
+// New accepts only plain HTTP(S) URLs. Its errors must not leak a secret. In this test, the secret is "hunter2".
 func TestErrorsAboutSettingsDoNotLeakSecrets(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {

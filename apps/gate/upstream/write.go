@@ -63,8 +63,8 @@ func (v *Client) Put(ctx context.Context, dir, name string, u Upload) (_ File, c
 		return File{}, false, err
 	}
 
-	// Buffer the whole upload at the gate if it will be written in place, or if its length is unknown: PHP behind FastCGI
-	// discards a body that has no Content-Length.
+	// Buffer the whole upload at the gate if it will be written in place. Also buffer an upload of unknown length, because PHP
+	// behind FastCGI discards a body that has no Content-Length.
 	if u.Size < 0 || !canMove {
 		whole, size, err := spool(v.options.SpoolDir, u.Body)
 		if err != nil {
@@ -142,7 +142,8 @@ func (v *Client) write(ctx context.Context, r request) error {
 	}
 }
 
-// canMove reports whether the server supports MOVE. Each call tests this with scratch files, until a test has succeeded.
+// canMove reports whether the server supports MOVE. It tries a MOVE with scratch files. Once a MOVE has succeeded, later calls
+// skip the test.
 func (f folder) canMove(ctx context.Context) (bool, error) {
 	if !f.dav || f.writes.moves.Load() {
 		return f.dav, nil
@@ -263,8 +264,8 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 
 	ctx = context.WithoutCancel(ctx) // a client that disconnects now must not interrupt the write
 	if err := f.write(ctx, r); err != nil {
-		// The server may have kept a partial file, so remove the file if this write created it. Keep it after a 412 or a 404,
-		// because it may then have existed before this write.
+		// The server may have kept a partial file, so remove the file if this write created it. After a 412 or a 404, keep the
+		// file, because it may have existed before this write.
 		mayHaveExisted := errors.Is(err, errConcurrentWrite) || errors.Is(err, errWriteNotFound)
 		if created && staged == "" && !mayHaveExisted {
 			f.cleanUp(ctx, path)

@@ -10,7 +10,7 @@ import (
 // missing.
 type MissingData struct {
 	What string
-	Lost bool // there is evidence of data loss; if false, the holder may have deleted the item without a trace
+	Lost bool // true if there is evidence of data loss. If false, the holder may have deleted the item.
 }
 
 // worse returns the more serious of l and other, preferring l in a tie. Data loss is the most serious.
@@ -22,8 +22,9 @@ func (l MissingData) worse(other MissingData) MissingData {
 }
 
 // FindMissingData compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
-// wasDeleted callback reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing
-// strand always counts as a loss, since the holder may have removed it because its vault is gone.
+// wasDeleted callback reports whether the holder is known to have deleted or overwritten a file of the older copy.
+//
+// A missing strand always counts as a loss. The holder may have removed the strand only because its vault is gone.
 func (x *Index) FindMissingData(older *Index, wasDeleted func(*Strand, File) bool) (missing MissingData) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
@@ -79,8 +80,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Miss
 	return lack
 }
 
-// succeeds reports whether f is a later version than the given version of the same file, by the gate's timestamps. It ignores an
-// upstream server's timestamps, because a restore resets them.
+// succeeds reports whether the gate's timestamps show that f is a later version than "was". It ignores an upstream server's
+// timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)

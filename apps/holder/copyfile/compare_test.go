@@ -22,7 +22,7 @@ func TestVersionComparisonIgnoresClientModificationTime(t *testing.T) {
 		return &Index{Strands: []*Strand{{Files: []File{f}}}}
 	}
 
-	// The older copy's file has the checksum "old", and the newer one's has "new". A revision with another checksum
+	// In the older copy, the file has the checksum "old". In the newer copy, it has "new". A revision with any other checksum
 	// describes other content, so it proves nothing.
 	for name, c := range map[string]struct {
 		was, now File

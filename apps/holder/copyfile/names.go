@@ -14,8 +14,8 @@ var (
 	windowsDevice   = regexp.MustCompile(`(?i)^(con|prn|aux|nul|com[0-9]|lpt[0-9])(\.|$)`)
 )
 
-// entryNames assigns ZIP entry names that can be extracted on every operating system without overwriting each other.
-// Its keys are the case-folded names of the entries so far and of their folders. The value is true for a folder.
+// entryNames assigns ZIP entry names that can be extracted on every operating system without overwriting each other. Its keys are
+// the case-folded names of the entries and folders assigned so far. The value is true for a folder.
 type entryNames map[string]bool
 
 func (taken entryNames) add(strand, name string) string {

@@ -137,8 +137,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 	return nil
 }
 
-// readJSON decodes the named JSON entry. v must point to the version field of the destination value. Checking the entry's
-// declared size against limit is enough, because package zip never reads more than that size.
+// readJSON decodes the named JSON entry. The argument v must point to the version field of the destination value. It is enough to
+// check the entry's declared size against the limit, because package zip never reads more than that size.
 func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	e := r.entries[r.root+name]
 	if e == nil {
@@ -195,7 +195,7 @@ func (r *Reader) checkIndex() error {
 }
 
 // inferIndex builds an index for an archive from an older browser wallet. It accepts only the exact format that those wallets
-// wrote: such an archive has no index, so names or folders that another tool has changed would go unnoticed.
+// wrote. Without an index, nothing else would reveal that another tool has changed names or folders.
 func (r *Reader) inferIndex(all []*zip.File) error {
 	errNoIndex := fmt.Errorf("the archive has no %s, so it is not an unmodified export from a wallet. To store its files, "+
 		"unpack it and put them into a vault", indexEntry)

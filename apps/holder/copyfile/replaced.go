@@ -9,9 +9,10 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// FilesOnlyInOlderCopy returns the files of an older copy that r lacks, grouped by strand. Ordinary edits on an upstream server cause
-// such differences, and the caller can then keep just these files instead of the whole older copy. The result is nil if r lacks
-// anything other than files, or if an affected strand has moved or reports data loss.
+// FilesOnlyInOlderCopy returns the files of an older copy that r lacks, grouped by strand. The caller can then keep just these
+// files instead of the whole older copy. Ordinary edits on an upstream server cause such differences.
+//
+// The result is nil if r lacks anything other than files. It is also nil if an affected strand has moved or reports data loss.
 func (r *Reader) FilesOnlyInOlderCopy(older *Reader, wasDeleted func(*Strand, File) bool) (strands []*Strand) {
 	rest := r.FindMissingData(older, func(old *Strand, f File) bool {
 		if wasDeleted(old, f) {

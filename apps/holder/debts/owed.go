@@ -10,8 +10,8 @@ import (
 
 const day = 24 * 3600 // seconds
 
-// AmountOwed returns the amount that a grant has earned. The result is rounded to the decimal places of the promised amount,
-// ignoring trailing zeros, and has at least two.
+// AmountOwed returns the amount that a grant has earned. The result has as many decimal places as the promised amount has without
+// its trailing zeros, but at least two.
 func AmountOwed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	end, accesses := used(g, receipts, now)
 	amount, _ := new(big.Rat).SetString(g.Consideration.Amount) // grant.Parse has checked it
@@ -19,7 +19,7 @@ func AmountOwed(g *grant.Content, receipts []*grant.Receipt, now time.Time) stri
 	return earned(g, end, accesses).FloatString(max(2, digits))
 }
 
-// used returns the end of the grant's active period so far, as a Unix time, and the number of reads and appends.
+// used returns the Unix time up to which the grant has been active, and the number of reads and appends.
 func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, accesses int64) {
 	end = min(now.Unix(), g.Exp)
 	for _, r := range receipts {

@@ -45,7 +45,7 @@ type vectors struct {
 	}
 }
 
-// decode parses text strictly as JSON. It fails the test if err, the error from producing text, is not nil.
+// decode parses text strictly as JSON. The caller passes the error from producing the text as err. A non-nil err fails the test.
 func decode[T any](t *testing.T, text []byte, err error) *T {
 	t.Helper()
 	v := new(T)

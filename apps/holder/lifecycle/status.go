@@ -35,7 +35,7 @@ type GrantFacts struct {
 	Strands  []registry.Disclosure // the strands in Passport
 	Offline  bool                  // no registry was reached, so Strands may be out of date
 
-	Provider, Company *grant.Party // nil if the party's record has no proof; its checks are then skipped
+	Provider, Company *grant.Party // nil if the party's record has no proof. That party is then not checked.
 }
 
 // GrantStatus is a grant's state as it is shown to the holder.
@@ -89,8 +89,8 @@ func status(g *grant.Content, f GrantFacts) string {
 }
 
 // atGate applies the gate's own rule, grant.Check: a grant is live if it allows access to at least one of its strands. If the
-// wallet has no proof for the provider or company, atGate assumes that the party is accredited, because the gate may have a
-// proof.
+// wallet has no proof for the provider or the company, the gate may still have one. In that case, atGate assumes that the party
+// is accredited.
 func atGate(g grant.Content, f GrantFacts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},

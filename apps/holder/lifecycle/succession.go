@@ -36,8 +36,8 @@ const (
 )
 
 // NextReplacementStep returns the next step in replacing a grant with a successor whose content is wantedGrant. endingReceipt is
-// the old grant's ending receipt, or nil. The "successors" argument lists those that already exist, from an interrupted attempt
-// or another device. After Done or Stop, revoke the grants that SuccessorsToRevoke returns.
+// the old grant's ending receipt, or nil. The "successors" argument lists the successors that an interrupted attempt or another
+// device has already issued. After Done or Stop, revoke the grants that SuccessorsToRevoke returns.
 func NextReplacementStep(endingReceipt *grant.ReceiptContent, wantedGrant *grant.Content,
 	successors []Successor) (ReplacementStep, grant.Name) {
 	if endingReceipt != nil {
@@ -58,8 +58,8 @@ func NextReplacementStep(endingReceipt *grant.ReceiptContent, wantedGrant *grant
 	return Deposit, ""
 }
 
-// is reports whether s is equivalent to want. A successor from an earlier attempt matches if it has the same expiry or
-// the same lifetime.
+// is reports whether successor s is equivalent to the wanted grant. A successor from an earlier attempt matches if it has the
+// same expiry or the same lifetime.
 func (s Successor) is(want *grant.Content) bool {
 	c := s.Content
 	sameAccess := c.Aud == want.Aud && slices.Equal(c.Paths, want.Paths) && slices.Equal(c.Links, want.Links)
@@ -67,8 +67,9 @@ func (s Successor) is(want *grant.Content) bool {
 	return sameAccess && sameLife
 }
 
-// SuccessorsToRevoke returns all successors except the one named in the old grant's ending receipt. The caller must revoke them
-// and their own successors, or they would still allow access. The result is nil if the old grant has not ended.
+// SuccessorsToRevoke returns all successors except the one named in the old grant's ending receipt. These grants still allow
+// access, so the caller must revoke them, along with any grants that replace them. The result is nil if the old grant has not
+// ended.
 func SuccessorsToRevoke(endingReceipt *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !IsFinalStatus(s.Status) || s.Status == string(grant.Replaced)

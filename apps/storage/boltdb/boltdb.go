@@ -52,8 +52,8 @@ type Store struct {
 }
 
 // Open opens the file at path, and creates it if it does not exist. It normally reads no rows. If a crash has left the file
-// without its freelist, Open must read the whole file (see freelist.go), and warns through the default logger if the file does
-// not fit in memory.
+// without its freelist, Open must read the whole file (see freelist.go). It then warns through the default logger if the file
+// does not fit in memory.
 func Open(path string) (*Store, error) {
 	lacksFreelist, err := preloadWithoutFreelist(path, memory.PageCacheLimit(), slog.Default())
 	if err != nil {

@@ -71,8 +71,8 @@ func (s *Store) canGrow() bool {
 	return total == 0 || free >= minFreeBytes
 }
 
-// writeMissingFreelist makes an empty commit to write the freelist, if it is missing and wantsFreelist allows it. A failure is
-// ignored, because it only makes the next Open slower.
+// writeMissingFreelist makes an empty commit to write the freelist, if the file lacks it and wantsFreelist returns true. A
+// failure is ignored, because it only makes the next Open slower.
 func (s *Store) writeMissingFreelist() {
 	_ = s.Update(context.Background(), func(storage.Tx) error {
 		if s.lacksFreelist.Load() && s.wantsFreelist() {
@@ -82,13 +82,14 @@ func (s *Store) writeMissingFreelist() {
 	})
 }
 
-// preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache,
-// since bbolt turns readahead off and would wait for the disk at each page. An error means that the file is damaged.
+// preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache.
+// Without this preload, bbolt would wait for the disk at each page, because it turns readahead off. An error means that the file
+// is damaged.
 //
 // A file larger than cacheBytes would not stay in the cache, so it is neither preloaded nor checked. If cacheBytes is 0, there is
 // no limit.
 func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (lacksFreelist bool, _ error) {
-	// Errors from opening the file are ignored: it may be new or in use, and Open will report any real failure.
+	// Errors from opening the file are ignored, because the file may be new or in use. Open will report any real failure.
 	file, err := os.Open(path)
 	if err != nil {
 		return false, nil
@@ -133,7 +134,7 @@ func isFreelistMissing(file *os.File, tx *bolt.Tx) bool {
 }
 
 // checkPages visits all keys, and returns an error if a page is damaged. Without this check, bbolt would panic on that page while
-// rebuilding the freelist. It rebuilds in a separate goroutine, so the caller could not recover from the panic.
+// rebuilding the freelist. The rebuild runs in a separate goroutine, so the caller could not recover from the panic.
 func checkPages(tx *bolt.Tx) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

@@ -16,8 +16,8 @@ import (
 // maxGroup limits the number of Updates in a group, which bounds how long the first Update waits for the commit.
 const maxGroup = 512
 
-// failurePause is how long Updates fail fast after a failed commit, if the file lacks its freelist. Without the pause, each
-// failed commit would make bbolt read the whole file to rebuild the freelist, while mu is held.
+// failurePause is how long Updates fail fast after a failed commit, if the file lacks its freelist. After each failed commit,
+// bbolt reads the whole file to rebuild the freelist, while mu is held. The pause limits how often that happens.
 const failurePause = 5 * time.Second
 
 // group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// wipePages is the number of pages that Wipe checks in one step, during which it blocks Updates.
+// wipePages is the number of pages that Wipe checks in one step. Updates are blocked during each step.
 const wipePages = 1024
 
 // Wipe implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an erased customer's
@@ -45,8 +45,8 @@ func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 
 	// This Update writes nothing. It only keeps other writers from reusing a free page while that page is overwritten.
 	return s.Update(ctx, func(storage.Tx) error {
-		// Lock only to wait for the running Views: one that began before the last commit may still read a page that has since
-		// been freed. Later Views cannot read such a page, so the lock is released at once.
+		// Wait for the running Views, because a View that began before the last commit may still read a page that is now free.
+		// Later Views cannot read such a page, so the lock is released at once.
 		s.views.Lock()
 		size := s.db.Info().PageSize
 		s.views.Unlock()

@@ -31,8 +31,8 @@ type Options struct {
 	// InstanceCredentials allows falling back to the role of this machine, container or pod, which requires a request to the
 	// cloud's metadata service.
 	InstanceCredentials bool `flag:"bucket-instance-role" help:"if no credentials are set, get this machine's from the cloud metadata service"`
-	// TempDir is where an upload buffers its current part (up to 8 MiB) when other uploads occupy all 64 MiB of memory buffers.
-	// The default is os.TempDir.
+	// TempDir is the directory in which an upload buffers its current part, of up to 8 MiB. It is used only while other uploads
+	// occupy all 64 MiB of memory buffers. The default is os.TempDir.
 	TempDir string
 }
 

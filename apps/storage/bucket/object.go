@@ -7,9 +7,10 @@ import (
 	"io/fs"
 )
 
-// object is an io.ReadSeekCloser of a blob in an S3 bucket. Seek sends no request: only a Read at a new position does. That
-// matters because http.ServeContent seeks to the end and back for every response, to learn the size. The S3 client's own
-// reader would spend two requests and a goroutine on those seeks.
+// object is an io.ReadSeekCloser of a blob in an S3 bucket. Seek sends no request. Only a Read at a new position sends one.
+//
+// For every response, http.ServeContent seeks to the end and back, to learn the size. The S3 client's own reader would spend two
+// requests and a goroutine on those seeks.
 type object struct {
 	fetch func(from int64) (body io.ReadCloser, length int64, err error) // requests the blob from an offset to its end
 	size  int64

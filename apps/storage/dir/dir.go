@@ -46,8 +46,8 @@ type Store struct {
 	folders map[string]folder
 }
 
-// folder is a subdirectory that is kept open, which saves two system calls for each read. It has two handles to the same
-// directory, because an os.Root does not expose its file descriptor.
+// folder is a subdirectory that is kept open, to save two system calls for each read. It has two handles to the same directory,
+// because an os.Root does not expose its file descriptor.
 type folder struct {
 	*os.Root
 	file *os.File // provides the descriptor that openRegular passes to openat(2)

@@ -103,7 +103,7 @@ func checkSilentConnections(t *testing.T, url string) {
 		func() error { return storagetest.PutRow(t.Context(), s, "k", "v") },
 		func() error { return get(t, s, "k") },
 	} {
-		// The nested Update opens both pool connections, and leaves them idle.
+		// The nested Update makes the pool open two connections. Both are idle afterwards.
 		must(t, s.Update(t.Context(), func(storage.Tx) error { return storagetest.PutRow(t.Context(), s, "k", "v") }))
 		r.silence()
 		must(t, use())

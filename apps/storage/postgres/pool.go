@@ -21,14 +21,15 @@ import (
 const (
 	responseTimeout  = 5 * time.Second  // for connecting, a read in a View, and starting a transaction
 	statementTimeout = 15 * time.Second // for acquiring a pooled connection, and for each statement in a transaction
-	// lockTimeout limits the wait for an advisory lock. It exceeds the 30 s after which the server aborts a frozen gate's
-	// transaction and releases its locks.
+	// lockTimeout limits the wait for an advisory lock. It is longer than 30 s, because the server takes that long to abort a
+	// frozen gate's transaction and release its locks.
 	lockTimeout = 40 * time.Second
 )
 
-// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It yields
-// "standby" or "read-only" on a server that may lack the latest revocation. Every read query includes this expression, because a
-// connection pooler can switch servers behind an open connection.
+// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. On a standby or a
+// read-only server, the value is "standby" or "read-only". Such a server may lack the latest revocation.
+//
+// Every read query includes this expression, because a connection pooler can switch servers behind an open connection.
 const serverIdentity = `case when pg_is_in_recovery() then 'standby'
 	when current_setting('default_transaction_read_only')::bool then 'read-only'
 	else extract(epoch from pg_postmaster_start_time())::text end`
@@ -55,7 +56,7 @@ func newPool(ctx context.Context, url string, config *pgxpool.Config) (p *pool, 
 	p = &pool{responseTimeout: responseTimeout, credentials: &credentials{url: url, last: config.ConnConfig.Copy()}}
 	config.BeforeConnect = p.credentials.apply
 	config.ConnConfig.ValidateConnect = p.validate
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // pool.acquire retries instead
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // pool.acquire retries, so no ping is needed
 	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
 	return p, err
 }
@@ -108,7 +109,8 @@ func (p *pool) observeServer(server string) error {
 }
 
 // arguments returns a statement's arguments for pgx. Behind a pooler, it adds an option that turns off named prepared statements.
-// A pooler may give each transaction a different server connection, on which the statement's name is unknown or already taken.
+// A pooler may give each transaction a different server connection. On that connection, a statement's name may be unknown or
+// already taken.
 func (p *pool) arguments(args ...any) []any {
 	if p.behindPooler.Load() {
 		return append([]any{pgx.QueryExecModeExec}, args...)

@@ -19,9 +19,9 @@ const (
 
 	// These scripts begin a transaction. Each ends by selecting serverIdentity, so that the pool notices a failover.
 	//
-	// An update uses read committed, so that the reads after Lock see what the lock's previous owner has committed. The idle
-	// timeout releases the locks of a frozen gate. synchronous_commit is turned on if it is off, so that a commit is
-	// durable.
+	// An update uses the isolation level "read committed", so that the reads after Lock see what the lock's previous owner has
+	// committed. The idle timeout releases the locks of a frozen gate. An update also turns synchronous_commit on if it is off,
+	// so that the commit is durable.
 	beginUpdate = `begin isolation level read committed;
 		set local idle_in_transaction_session_timeout = '30s';
 		select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off';
@@ -35,9 +35,10 @@ const (
 type Store struct{ pool *pool }
 
 // Open connects to a libpq URL, such as postgres://gate@db.example/gate. The URL may name a connection pooler in transaction
-// mode, or several hosts, in which case the store uses the primary. The parameter pool_max_conns defaults to 16. Open honours
-// PGPASSWORD and PGPASSFILE, and each new connection rereads the password file and the certificates. Errors never contain the
-// password.
+// mode. It may also name several hosts, in which case the store uses the primary. The parameter pool_max_conns defaults to 16.
+//
+// Open honours PGPASSWORD and PGPASSFILE. Each new connection rereads the password file and the certificates. Errors never
+// contain the password.
 func Open(ctx context.Context, url string) (*Store, error) {
 	config, err := parse(url)
 	if err != nil {

@@ -26,8 +26,8 @@ func parse(url string) (*pgxpool.Config, error) {
 		return nil, storage.SettingError("the TLS settings in the URL of PostgreSQL cannot be used: " + inner.Error())
 	}
 
-	// Do not show the parser's error, which may quote the password. An "@" in the host or database name means that the parser has
-	// taken part of an unescaped password for that name.
+	// Do not show the parser's error, which may quote the password. If the host or the database name contains "@", the parser has
+	// mistaken part of an unescaped password for that name.
 	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
 		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
 			"percent-encode special characters in the password, and check its parameters and the files that they name")

@@ -35,8 +35,8 @@ func TestUnescapedPasswordDoesNotLeakIntoErrors(t *testing.T) {
 	}
 }
 
-// parse either applies the connection parameters of libpq, PostgreSQL's C client, or rejects them with an error that names the
-// parameter. hostaddr needs one address for each host.
+// The parse function either applies each libpq connection parameter, or rejects it with an error that names the parameter. (libpq
+// is PostgreSQL's C client.) The hostaddr parameter needs one address for each host.
 func TestLibpqParametersAreAppliedOrRejected(t *testing.T) {
 	const url = "postgres://gate@a.example,b.example/gate?sslmode=require&"
 	config, err := parse(url + "hostaddr=127.0.0.1,127.0.0.2&ssl_min_protocol_version=TLSv1.3")

@@ -8,7 +8,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// UseRestrictedS3Credentials gets temporary credentials from the test's StartMinIO server, and sets them in the environment. The
+// UseRestrictedS3Credentials gets temporary credentials from the test's MinIO server, and sets them in the environment. The
 // credentials are restricted by the given comma-separated IAM policy statements.
 func UseRestrictedS3Credentials(t testing.TB, endpoint, policyStatements string) {
 	t.Helper()

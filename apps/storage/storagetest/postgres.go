@@ -164,7 +164,7 @@ func (p *PrimaryAndStandby) Failover(t testing.TB) {
 	p.failedOver = true
 }
 
-// StartPgBouncer starts StartPgBouncer in transaction mode in front of the database at the given URL, and returns the pooler's URL.
+// StartPgBouncer starts PgBouncer in transaction mode in front of the database at the given URL, and returns the pooler's URL.
 func StartPgBouncer(t testing.TB, databaseURL string) (poolerURL string) {
 	t.Helper()
 	server, err := pgx.ParseConfig(databaseURL)

@@ -53,7 +53,7 @@ func StartS3(t testing.TB) (endpoint string) {
 	return startS3(t, cmd, "127.0.0.1:"+ports[0])
 }
 
-// StartMinIO is like StartS3, but starts a StartMinIO server.
+// StartMinIO is like StartS3, but starts a MinIO server.
 func StartMinIO(t testing.TB) (endpoint string) {
 	t.Helper()
 	host := "127.0.0.1:" + testkit.FreePort(t)

@@ -28,9 +28,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// These tests cover packages under cmd/dcann/internal. They are here because linking a test binary for each package would take
-// longer than running them. commandResult.expect checks an exit code and substrings of the output. A substring that begins with
-// "!" must be absent.
+// These tests cover packages under cmd/dcann/internal. They are here because linking a separate test binary for each package
+// would take longer than running the tests.
+//
+// The method commandResult.expect checks an exit code and substrings of the output. A substring that begins with "!" must be
+// absent.
 
 // parseAskFlags parses flags, each given as name=value, into a grant.Ask.
 func parseAskFlags(t *testing.T, flags ...string) grant.Ask {

@@ -10,8 +10,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// "dcann connector init" registers a company and writes its settings, and can be repeated to update the registration. The last
-// arguments of expectOutput are patterns that the output must match.
+// "dcann connector init" registers a company and writes its settings. Repeating the command updates the registration.
+//
+// The last arguments of expectOutput are patterns that the output must match.
 func TestConnectorInitRegistersCompanyAndWritesSettings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newServerFixture(t)

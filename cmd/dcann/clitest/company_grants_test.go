@@ -17,8 +17,10 @@ import (
 )
 
 // The test follows one grant from the company's side. The company requests the grant, reads, appends, follows a move to another
-// vault, and gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a
-// subcommand of "dcann fetch".
+// vault, and gives the grant up.
+//
+// The helper addHolder stores "shoes" in 2026.json. The helper fetchArgs builds the shop's command line for a subcommand of
+// "dcann fetch".
 func TestCompanyCanUseGrantUntilReleasingIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -31,7 +33,7 @@ func TestCompanyCanUseGrantUntilReleasingIt(t *testing.T) {
 		order := shop.file("order.json")
 		writeText(t, order, "hat")
 
-		// "dcann fetch grant" succeeds only if the wallet's response approves the request that is passed with it.
+		// "dcann fetch grant" takes a request and the wallet's response. It succeeds only if the response approves that request.
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
 		shop.expectExit(program.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
@@ -140,8 +142,8 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 		shop.expectExit(program.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
 		shop.expectExit(program.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
 
-		// The commands reject a wallet response URL without a query, an empty grant file, and a grant file that contains a
-		// request.
+		// The commands reject three inputs: a wallet's response URL without a query, an empty grant file, and a request in place
+		// of a grant.
 		link := shop.mustRun(d.requestArgs()...)
 		shop.expectExit(program.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {

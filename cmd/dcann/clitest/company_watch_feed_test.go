@@ -60,8 +60,8 @@ type watchScene struct {
 	watch        backgroundCommand
 }
 
-// enoughToFollow is a number of customers at which "dcann watch" follows a registry's log instead of polling. It has a margin, so
-// that a test can remove a few customers.
+// enoughToFollow is a number of customers that makes "dcann watch" follow a registry's log instead of polling. The number
+// includes a margin, so that a test can remove a few customers.
 const enoughToFollow = 105
 
 func newWatchScene(t *testing.T, customers int) *watchScene {
@@ -127,8 +127,8 @@ func (s *watchScene) startTable() {
 	s.expectUsable("the first results", len(s.customers), "grant-1")
 }
 
-// usable replays the output of "dcann watch" so far, like the example consumer in the manual. It returns the records that are
-// currently fresh enough to use.
+// usable replays everything that "dcann watch" has printed so far, like the example consumer in the manual. It returns the
+// records that are currently fresh enough to use.
 func (s *watchScene) usable() map[registry.ID]string {
 	type line struct {
 		Event  string         `json:"event"`

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// "dcann watch" keeps separate state for each list. A list on stdin has no file name to identify it. Even so, the command must
-// not miss a passport change when that list is edited.
+// "dcann watch" keeps separate state for each list, but a list on stdin has no file name to identify it. Even so, the command
+// must not miss a passport change when such a list is edited.
 func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -41,16 +41,18 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 			return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 		}
 
-		// Alice's key is removed, and Bob joins the list. The removal is reported once. "-" reads the list from stdin, and a
-		// leading "!" marks a text that the output must not have.
+		// Alice's key is removed, and Bob joins the list. The removal is reported once.
+		//
+		// The argument "-" makes the command read the list from stdin. In the expected output, a leading "!" marks text that must
+		// be absent.
 		watch("-", alice).expect(program.ExitOK, "first answers: 1 active", "!--state")
 		update("--remove", "one")
 		watch(alice+" "+carol).expect(program.ExitOK, "first answers: 2 active") // an unrelated watch must not consume the change
 		watch("-", alice, bob).expect(program.ExitOK, "key one is gone", "first answers: 1 active", "--state")
 		watch("-", alice, bob).expect(program.ExitOK, "!"+alice)
 
-		// A run with the original list reports the change again, because that list may belong to another job that has not seen
-		// it.
+		// A run with the original list reports the change again. That list may belong to another job, which has not seen the
+		// change.
 		watch("-", alice).expect(program.ExitOK, "key one is gone")
 
 		// Switch back to an earlier version of the list, whose state file has never recorded the key "two". The key's removal
@@ -97,7 +99,7 @@ func TestWatchingFewRecordsDoesNotReadWholeLog(t *testing.T) {
 	cursor, _, _ := strings.Cut(lastLine(p.mustRun("watch", "--until-now")), " ")
 	_, last, _ := strings.Cut(cursor, ".")
 
-	// While the long flag is set, the proxy pretends that the log has a million entries, mostly for other records.
+	// While the variable "long" is true, the proxy pretends that the log has a million entries, mostly for other records.
 	const longSize = "1000000"
 	var long, fromStart, named atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(address)))

@@ -68,8 +68,8 @@ func (p *person) resultOf(format string, args ...any) commandResult {
 	return commandResult{p.t, code, stdout, stderr}
 }
 
-// nodeFlagsFor returns the "dcann cluster init" flags that declare a set of nodes. Each digit of the second argument is one
-// node's number.
+// nodeFlagsFor returns the "dcann cluster init" flags that declare a set of nodes. Each digit in the "numbers" string stands for
+// one node.
 func nodeFlagsFor(flag, numbers string) (flags string) {
 	for _, n := range numbers {
 		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))

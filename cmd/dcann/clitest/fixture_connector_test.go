@@ -80,8 +80,8 @@ func (f *exportFixture) expectExport(out string, code int, part string) {
 		"purchase", out).expect(code, part)
 }
 
-// outageFixture is a connector with one customer. While the down flag is set, neither the connector nor the customer's gate can
-// reach the registry.
+// outageFixture is a connector with one customer. While its "down" field is set, neither the connector nor the customer's gate
+// can reach the registry.
 type outageFixture struct {
 	*runningConnector
 	down     atomic.Bool

@@ -112,7 +112,7 @@ func (e *emigrant) restore(country string) {
 	time.Sleep(5 * time.Second) // virtual time, in which all nodes refresh the zone
 }
 
-// in returns the arguments that run a subcommand of "dcann passport" against a country's registry.
+// in returns the command line for a subcommand of "dcann passport" against the given country's registry.
 func (e *emigrant) in(country, command string) []string {
 	return e.words("passport %s --registry %s %s", command, e.urls[country], e.id)
 }
@@ -142,8 +142,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore brought back. The erasure makes the record's history longer than the
-// history lost in the restore, which ended with a move to another country.
+// eraseRestoredRecord erases the record that a restore brought back. The restore lost a history that ended with a move to another
+// country. After the erasure, the record's history is longer than that lost history.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

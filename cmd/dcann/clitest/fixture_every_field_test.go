@@ -39,7 +39,7 @@ func fillEveryField[T any](t *testing.T, values fieldValues) filledValue[T] {
 	return filled
 }
 
-// expectNoticed checks that the given comparison function detects a change in each field, except for the ignored fields.
+// expectNoticed checks that differs() detects a change in each field, except for the ignored fields.
 func (f filledValue[T]) expectNoticed(t *testing.T, where string, differs func(T) bool, ignored ...string) {
 	t.Helper()
 	if differs(f.value) {
@@ -116,8 +116,7 @@ func expectFields(t *testing.T, where string, got, want any) {
 	}
 }
 
-// expectUnshared compares two structs. It checks that no slice, pointer or map field of the first shares memory with the same
-// field of the second.
+// expectUnshared checks that the structs a and b share no memory through a slice, pointer or map field that they both have.
 func expectUnshared(t *testing.T, where string, a, b any) {
 	t.Helper()
 	for field, value := range reflect.ValueOf(a).Fields() {

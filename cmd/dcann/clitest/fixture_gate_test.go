@@ -188,8 +188,8 @@ func (f *gateFixture) client() *gateClient {
 		shop:     grant.Signer{ID: f.shop, KeyID: "sign-1", Key: f.key("shop-sign.pem")}}
 }
 
-// onboardAlice creates and activates Alice's folder at the gate, and stores "hello" in a.txt. invitation is a code from "dcann
-// gate invite", or empty if the gate needs none.
+// onboardAlice creates and activates Alice's folder at the gate, and stores "hello" in a.txt. The invitation is a code from
+// "dcann gate invite", or empty if the gate needs none.
 func (f *gateFixture) onboardAlice(invitation string) *gateClient {
 	f.t.Helper()
 	ctx, c := f.t.Context(), f.client()

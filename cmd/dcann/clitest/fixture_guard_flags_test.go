@@ -12,8 +12,8 @@ import (
 )
 
 // This file has a working command line for each command whose help lists --trust, --timeout or --retry. The tests in
-// program_guard_flags_e2e_test.go run these commands with the wrong registry's trust file, against an unresponsive server, and
-// against a closed port.
+// program_guard_flags_e2e_test.go run these commands in three situations: with the wrong registry's trust file, against an
+// unresponsive server, and against a closed port.
 
 // guardLines holds a command line for each command that no actionTable covers. guardFixture defines the variables in these lines.
 // $server stands for any address other than the registry's, and $admin for an admin socket.

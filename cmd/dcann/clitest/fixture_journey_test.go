@@ -106,7 +106,8 @@ func (j *journey) noteChange(isArrival bool) {
 	}
 }
 
-// backUpDuringTransfer begins a move, and backs up the old country's registry before that registry closes the passport.
+// backUpDuringTransfer begins a move to another country. It backs up the old country's registry before the passport is closed
+// there.
 func (j *journey) backUpDuringTransfer(to string) {
 	j.t.Logf("%s is backed up during a transfer", j.home())
 	j.expectExit(3, "step 1 of 4 is done", j.in(j.home(), "move --yes --key ./safe --wait 0 --to "+to)...)
@@ -138,10 +139,9 @@ func (j *journey) changeKey() {
 	j.addReader()
 }
 
-// isBeyondRepair reports whether restoring a country would lose a change that the holder cannot repair. That happens if the
-// restore:
-//   - loses the passport's arrival from country A, and the passport has since returned to A; or
-//   - loses the passport's closing, and the passport has since returned to the restored country.
+// isBeyondRepair reports whether restoring a country would lose a change that the holder cannot repair. There are two such cases:
+//   - The restore loses the passport's arrival from country A, and the passport has since returned to A.
+//   - The restore loses the passport's closing, and the passport has since returned to the restored country.
 func (j *journey) isBeyondRepair(country string) bool {
 	lost := j.unsaved[country]
 	if lost.isClosing {

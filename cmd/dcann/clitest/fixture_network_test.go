@@ -178,8 +178,8 @@ func newStream() *stream {
 	return s
 }
 
-// change runs a function with the lock held, and wakes all waiters. It always returns nil, so that net.Conn methods can return
-// its result.
+// change calls do() with the lock held, and wakes all waiters. It always returns nil, so that a net.Conn method can end with
+// "return s.change(...)".
 func (s *stream) change(do func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -188,8 +188,8 @@ func (s *stream) change(do func()) error {
 	return nil
 }
 
-// await blocks until ready() is true, the given end of the stream is closed, or that end's deadline passes. The caller must hold
-// s.mu.
+// await blocks until ready() is true. It also returns if the given end of the stream is closed or reaches its deadline. The
+// caller must hold s.mu.
 func (s *stream) await(at *streamEnd, ready func() bool) error {
 	for {
 		switch left := time.Until(at.deadline); {

@@ -71,7 +71,7 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	alice.env = []string{"DCANN_REGISTRY=http://" + f.proxy("registry", "tcp", strings.TrimPrefix(f.address, "http://"))}
 
 	// Create the records that the writers act on. $applicant is pending, and $bob has a public strand. $gone is a deactivated
-	// passport, and $ending is the operation that deactivated it.
+	// passport, and $ending is the operation that deactivated $gone.
 	f.mustRun("key new --out $key; key new --out $otherKey")
 	f.vars["applicant"] = f.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
 		"--endpoint https://applicant.example/")
@@ -87,7 +87,7 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	return f
 }
 
-// replacedGrant returns the content of the shop's grant file. The grant belongs to a second holder, who has approved and then
+// replacedGrant returns the content of the shop's grant file. The grant belongs to a second holder, who approved it and then
 // renewed it.
 func (f *writerFixture) replacedGrant() string {
 	holder, _ := f.deployment.addHolder(f.gate)

@@ -57,8 +57,8 @@ type writerTrial struct {
 	requests    []string
 }
 
-// newTrial runs a writer once without faults. If the writer must never replace a file, newTrial checks that by running the writer
-// again over its own output.
+// newTrial runs a writer once without faults. If the writer must never replace a file, newTrial also runs it a second time, and
+// checks that the first run's output is unchanged.
 func (f *writerFixture) newTrial(row writer) *writerTrial {
 	tr := &writerTrial{writerFixture: f, row: row}
 	tr.prepare()
@@ -112,7 +112,7 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver, the holder on whom "dcann passport close" is tested. If the command has deleted that holder's
+// replaceLeaver resets $leaver, the holder whose passport "dcann passport close" closes. If the command has deleted that holder's
 // files, the next run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
@@ -137,8 +137,8 @@ func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	return hit
 }
 
-// run resets $dir to the given files, runs the writer, and checks the resulting files. The begin function turns the fault on, and
-// returns a function that turns it off.
+// run resets $dir to the given files, runs the writer, and checks the resulting files. The "begin" callback turns the fault on,
+// and returns a function that turns the fault off.
 func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
 	tr.writeTree(old)
 	end := begin()

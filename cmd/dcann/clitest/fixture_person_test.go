@@ -30,8 +30,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// devNode runs a single-node registry in this process until the test ends. Once the registry can serve proofs, devNode
-// returns its URL and the file of its accreditation key.
+// devNode runs a single-node registry in this process until the test ends. It waits until the registry can serve proofs. It
+// returns the registry's URL, and the path of the accreditation key.
 func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string) {
 	t.Helper()
 	address, accreditation, _ = stoppableDevNode(t, change...)

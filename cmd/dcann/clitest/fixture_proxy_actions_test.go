@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has an action for each command that talks to a gate: its set-up, its command line, and a check of its effect.
-// program_proxy_faults_test.go runs them behind a faulty proxy.
+// This file has an action for each command that talks to a gate. An action consists of a set-up, a command line, and a check of
+// the effect. The tests in program_proxy_faults_test.go run the actions behind a faulty proxy.
 
 func (p *person) action(args ...string) action { return action{user: p, args: args} }
 

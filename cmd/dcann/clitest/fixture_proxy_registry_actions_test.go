@@ -7,8 +7,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The two actions in this file take effect at the registry, so they must succeed despite any fault at a gate. Their output must
-// then warn about the steps that the gate has not confirmed. program_proxy_faults_test.go runs them.
+// The two actions in this file take effect at the registry, so they must succeed despite any fault at a gate. After such a fault,
+// their output must warn about the steps that the gate has not confirmed. The tests in program_proxy_faults_test.go run these
+// actions.
 
 // removeStrandAction prepares "dcann strand remove". The command must remove the strand. The strand's grant must be revoked
 // either by this command or by the next one.
@@ -40,7 +41,7 @@ func recoverWalletAction(f *proxyFixture) action {
 				stdout = device.mustRun("grant", "list", "-o", "json")
 			}
 
-			_, err := c.sessionAt(f.first).Token(f.t.Context()) // with the removed key
+			_, err := c.sessionAt(f.first).Token(f.t.Context()) // this session uses the removed key
 			return strings.Contains(stdout, name) && (vault.Refused(err) || errors.Is(err, vault.Unauthorised))
 		})
 	a.needsNoGate = true

@@ -24,7 +24,7 @@ type configuredServer struct {
 	country               *realCountry
 	words                 string // the subcommand that runs it
 	config, data, backups string
-	needsOthers           bool              // it never becomes ready, since the tests give it no accreditation or identity provider
+	needsOthers           bool              // the server never becomes ready, since the tests give it no accreditation or identity provider
 	running               backgroundCommand // nil while it is stopped
 }
 

@@ -39,9 +39,11 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	return snapshot, restore
 }
 
-// expectExport exports the vault to copy.zip, and checks the exit code. In copy.zip, purchases/2026.json must have the wanted
-// content. For each remaining argument, the command must also write an extra archive in which that file has the argument as its
-// content. expectExport then removes the extra archives.
+// expectExport exports the vault to copy.zip, and checks the exit code. In copy.zip, purchases/2026.json must have the content
+// "want".
+//
+// For each string in "beside", the command must also write an extra archive. In that archive, purchases/2026.json must contain
+// the string. The extra archives are removed after the check.
 func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
 	const entry = "purchases/2026.json"

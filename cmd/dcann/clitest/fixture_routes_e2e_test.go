@@ -21,8 +21,8 @@ var (
 	describedPath = regexp.MustCompile(`(?m)^  (/\S*):$`)
 )
 
-// findRoutes returns the paths in all OpenAPI files, and every string in the source that looks like a route pattern, so
-// that new routes are found automatically. False positives do no harm: they test unknown paths.
+// findRoutes returns the paths in all OpenAPI files, and every string in the source that looks like a route pattern. New routes
+// are thus found automatically. A false positive does no harm, because it only tests an unknown path.
 func findRoutes(t *testing.T) (routes []string) {
 	t.Helper()
 	notProduct := []string{".git", "node_modules", "testdata", "testkit", "gatetest", "storagetest", "scripts"}

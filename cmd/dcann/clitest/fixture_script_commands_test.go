@@ -34,7 +34,7 @@ var scriptEnv = map[string]string{
 	"DCANN_REGISTRY":   "http://127.0.0.1:1", // a closed port; each script sets its own registry
 }
 
-// An executor runs a program for a script. The function that it returns copies the program's output to the script's stdout and
+// An executor runs a program for a script. The returned "show" function copies the program's output to the script's stdout and
 // stderr.
 type executor func(ts *testscript.TestScript, args []string) (code int, show func())
 

@@ -54,8 +54,8 @@ func (o *soleOperator) saveProof(name string) {
 	o.writeFile(name+".trust.txt", textOf(o.file("trust.txt")))
 }
 
-// leakOfSigner builds the test case for a leaked checkpoint key or witness key. After the key is replaced, an earlier proof must
-// still verify against the trust file that was saved with that proof.
+// leakOfSigner builds the test case for a leaked checkpoint key or witness key. The test saves a proof together with the trust
+// file. After the key is replaced, that proof must still verify against the saved trust file.
 func (o *soleOperator) leakOfSigner(kind string, remedy func()) leak {
 	o.saveProof("old")
 	return leak{
@@ -157,7 +157,7 @@ func leakAdminToken(t *testing.T) leak {
 	}
 }
 
-// leakNodeKey starts only the peer transport, which is what checks certificates, instead of full nodes.
+// leakNodeKey does not start full nodes. It starts only the peer transport, which checks the certificates.
 func leakNodeKey(t *testing.T) leak {
 	p := newPerson(t, "http://127.0.0.1:1")
 	p.runLine("cluster init --dir ./D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 " +

@@ -114,7 +114,7 @@ func leakBackupKey(t *testing.T) leak {
 	}
 }
 
-// runningConnector is a running connector. "dcann connector init" has written its configuration to the subdirectory c of
+// runningConnector is a running connector. "dcann connector init" has written its configuration to the subdirectory "c" of
 // orgAdmin's directory.
 type runningConnector struct {
 	*deployment

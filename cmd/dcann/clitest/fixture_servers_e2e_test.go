@@ -109,8 +109,8 @@ func (s serverCase) checkUnit(t *testing.T) {
 		`^ReadWritePaths="`+regexp.QuoteMeta(s.file("of-file"))+`" `, `^RequiresMountsFor=.*/cert.pem"`, `^ExecReload=.*HUP`)
 }
 
-// checkProcess starts the server, replaces its certificate, damages its cache, and stops it. It also checks that flags override
-// environment variables, which override the config file.
+// checkProcess starts the server, replaces its certificate, damages its cache, and stops it. It also checks the precedence of
+// settings: flags first, then environment variables, then the config file.
 func (s serverCase) checkProcess(t *testing.T) {
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
 	own := func(setting string) string { return program.EnvName(s.name+"-"+setting) + "=" }

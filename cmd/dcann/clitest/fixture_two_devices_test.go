@@ -133,8 +133,8 @@ func (d *twoDevices) moveFromCopyArgs(path string, more ...string) []string {
 	return append(append(d.moveArgs(), "--from-copy", path), more...)
 }
 
-// moveAndGetSuccessor runs a move from an export, and returns the new grant that the holder is told to pass on to the
-// shop.
+// moveAndGetSuccessor runs a move from an export. The command prints a new grant for the holder to pass on to the shop, and
+// moveAndGetSuccessor returns that grant.
 func (d *twoDevices) moveAndGetSuccessor(p *person, args ...string) grantRef {
 	d.t.Helper()
 	code, _, output := p.run(d.t.Context(), args...)

@@ -118,7 +118,7 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 }
 
 // BenchmarkManyGrants moves and revokes b.N grants (use -benchtime 1000x), and does the same with b.N/10 grants. It reports the
-// ratio of the wallet's CPU time in the two runs, which should be at most 12.
+// ratio of the wallet's CPU times in the two runs. The ratio should be at most 12.
 func BenchmarkManyGrants(b *testing.B) {
 	h := newHolderBench(b)
 	next, _ := h.gate("two")
@@ -169,8 +169,8 @@ func BenchmarkGrantList(b *testing.B) {
 }
 
 // BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline runs "rclone copy" with "rclone
-// serve webdav" as the server. It adds one fsync per uploaded file, because rclone does not sync. Neither direction should be
-// slower than its baseline.
+// serve webdav" as the server. Because rclone does not sync, the baseline adds one fsync per uploaded file. Neither direction
+// should be slower than its baseline.
 func BenchmarkFolder(b *testing.B) {
 	testkit.ToolPath(b, "rclone")
 	h := newHolderBench(b)

@@ -45,8 +45,8 @@ func TestEveryHolderCommandHandlesWrongClock(t *testing.T) {
 	}
 }
 
-// tryWithClock runs an action with a clock that is wrong by the given offset. A small offset must not matter. With a large one,
-// the command may fail with a message that contains the given words, but must still send its revocations.
+// tryWithClock runs an action with a clock that is wrong by the given offset. A small offset must not matter. With a large
+// offset, the command may fail with a message that contains the given words. Even then, it must send its revocations.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 

@@ -15,8 +15,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Helpers used in this file: addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to
-// read that file. expectShopReads takes the content that the shop must get, or the expected error reason.
+// This file uses these helpers:
+//   - addHolder creates a holder with "shoes" in purchases/2026.json.
+//   - approve gives Corner Shop a grant to read that file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
 
 // A revocation must work however wrong the holder's clock is. A sign-in works if the clock is less than five minutes off, and
 // otherwise fails with an error that names the offset.
@@ -50,8 +52,8 @@ func TestLargeClockOffsetBlocksSignInButNotRevocation(t *testing.T) {
 	})
 }
 
-// If a fast clock makes a grant seem expired, the wallet must still not report it as revoked until the gate confirms the
-// revocation.
+// A fast clock can make a grant seem expired. Even then, the wallet must not report the grant as revoked until the gate confirms
+// the revocation.
 func TestRevocationWithWrongClockNeedsGateConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -14,13 +14,15 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file tests "vault export" and "strand move --from-copy". The latter takes the files from an export when the old vault is
-// down. holder_copy_test.go has the cases that run without the e2e tag.
+// This file tests "dcann vault export" and "dcann strand move --from-copy". The second command takes the files from an export
+// when the old vault is down. The cases that run without the e2e tag are in holder_copy_test.go.
 //
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
-// the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all grants, in
-// alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - d.moveArgs() returns the command line that moves the strand to d.newVault.
+//   - addHolder creates a holder with the same file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // The laptop transfers a grant from an export, unaware that the phone has revoked the grant. Once the old vault is reachable
 // again, the laptop must end the grant's successor.
@@ -33,7 +35,7 @@ func TestWalletEndsSuccessorOfGrantRevokedElsewhere(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitRefused, "cannot be transferred: it is revoked", move...)
 
-		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // the unreachable-vault error advises this
+		d.laptop.mustRun("strand", "remove", "--yes", "--id", "purchases") // the error about the unreachable vault suggests this command
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 
@@ -68,7 +70,7 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
-		// There are three grants. The move's --grant flag will name only the last two, and one of those is revoked after the
+		// There are three grants. The move's --grant flag will name only the last two. One of those two is revoked after the
 		// export.
 		unnamed := d.grant
 		kept := d.approve(d.laptop)
@@ -84,8 +86,8 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 		d.expectShopReads(unnamed, "revoked")
 		d.expectShopReads(kept, "shoes")
 
-		// The kept grant was replaced in each of the two moves. The other two grants are revoked, and so is the revoked grant's
-		// successor.
+		// Each of the two moves replaced the kept grant with a successor. The other two grants are revoked, and so is the
+		// successor that one of them got.
 		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }

@@ -11,9 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the shop must
-// get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - d.moveArgs() returns the command line that moves the strand to d.newVault.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // "strand move --from-copy" takes the files from an export, and transfers only the grants that --grant names.
 func TestMoveCanUseExportIfOldVaultIsDown(t *testing.T) {
@@ -80,7 +82,8 @@ func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 		path := d.phone.file("last.zip")
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
-		// "passport close" fails without --yes, which closeArgs[:4] omits. It also fails unless every vault responds.
+		// "dcann passport close" fails without --yes. The slice closeArgs[:4] omits that flag. The command also fails unless
+		// every vault responds.
 		d.phone.expectExit(program.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
@@ -107,7 +110,8 @@ func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 			t.Errorf("the vaults have %d places: expected 0", left)
 		}
 
-		// The exports must contain the files of both folders, and three receipts: for the grant, the read and the revocation.
+		// The exports must contain the files of both folders. They must also contain three receipts: one each for the grant, the
+		// read and the revocation.
 		saved := map[string]string{}
 		copies, _ := filepath.Glob(d.phone.file("last*.zip"))
 		for _, path := range copies {

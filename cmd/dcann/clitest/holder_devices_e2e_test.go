@@ -17,12 +17,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tests one passport that is used from two devices at once. holder_devices_test.go has the cases that run without the
-// e2e tag.
+// This file tests one passport that is used from two devices at once. The cases that run without the e2e tag are in
+// holder_devices_test.go.
 //
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the shop must
-// get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - d.moveArgs() returns the command line that moves the strand to d.newVault.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A move or renewal replaces a grant with a successor. If either grant is revoked at the same time, both must end.
 func TestConcurrentRevocationAlsoEndsSuccessorGrant(t *testing.T) {
@@ -78,7 +80,8 @@ func TestConcurrentRenewalsLeaveOneLiveGrant(t *testing.T) {
 	})
 }
 
-// If the phone cannot read the current strands, it must fail and say so, since the laptop may have moved them.
+// If the phone cannot read the current strands, it must fail and report that. Its own copy may be outdated, since the laptop may
+// have moved the strands.
 func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -107,8 +110,8 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
 		d.phone.expectGrants("live", "live", "replaced", "revoked") // the phone learns of the revocation and the renewal
 
-		// Make the vault list the ended grants as live. Record each request in which the wallet ends one of them again, and
-		// whether that request names a successor.
+		// Make the vault list the ended grants as live. Record each request with which the wallet ends one of these grants again.
+		// Also record whether the request names a successor.
 		var mu sync.Mutex
 		var ended []string
 		alive := rewriteResponses(vault.PathHolder, func(list string) string {

@@ -36,8 +36,8 @@ func TestDirectoryCanBeUploadedAndDownloaded(t *testing.T) {
 		p.expectExit(program.ExitRefused, "add --replace", get...)
 		p.expectExit(program.ExitOK, "wrote 1 file; 3 unchanged", append(get, "--replace")...)
 
-		// As with a directory, downloading a single file needs --replace to overwrite a different file. Even --replace never
-		// overwrites a key file.
+		// Downloading a single file works like downloading a directory: it overwrites a different local file only with --replace.
+		// Even with --replace, it never overwrites a key file.
 		one := []string{"vault", "get", "purchases/in/a.txt", "--out"}
 		p.expectExit(program.ExitOK, "is unchanged", append(one, p.file("out/a.txt"))...)
 		p.expectExit(program.ExitUsage, "add --replace", append(one, p.file("out/deep/b.txt"))...)

@@ -80,7 +80,7 @@ func TestFolderDownloadDoesNotFollowSymlinks(t *testing.T) {
 			p.upload("purchases/"+name, "theirs")
 		}
 
-		// The three files uploaded above would be written through a symlink, so they are skipped, and only 2026.json is
+		// The download skips the three files uploaded above, because they would be written through a symlink. Only 2026.json is
 		// downloaded. In the map, "" means that the file must not exist.
 		p.expectExit(program.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
@@ -166,8 +166,8 @@ func TestUploadCannotDropRecordsWithoutReplaceFlag(t *testing.T) {
 		p.mustRun("vault", "put", "--replace", stored, write("c"))
 		p.expectStdout(strings.TrimSpace(payments("c")), "vault", "get", stored)
 
-		// An upload from stdin is refused if it would drop records, as an upload from a file is. The check must not consume any
-		// of the input.
+		// Like an upload from a file, an upload from stdin is refused if it would drop records. The check must not consume any of
+		// the input.
 		p.stdin = payments("d")
 		p.expectExit(program.ExitUsage, "--replace", "vault", "put", stored, "-")
 		p.stdin = payments("c", "d")

@@ -18,17 +18,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file tests "strand move" and "vault undelete". A move copies a strand's files to a folder at the new vault, swaps the
-// vault in the passport, reissues the grants, and deletes the old folder. holder_move_test.go has the cases that run without the
-// e2e tag.
+// This file tests "dcann strand move" and "dcann vault undelete". A move copies a strand's files to a folder at the new vault,
+// swaps the vault in the passport, reissues the grants, and deletes the old folder. The cases that run without the e2e tag are in
+// holder_move_test.go.
 //
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
-// the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all grants, in
-// alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - d.moveArgs() returns the command line that moves the strand to d.newVault.
+//   - addHolder creates a holder with the same file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
-// If an upload arrived just before the move deletes the old folder, it would be lost. The folder is therefore frozen, and the
-// gate must reject the upload.
+// An upload would be lost if it arrived just before the move deletes the old folder. The move therefore freezes the folder, and
+// the gate must reject the upload.
 func TestLateUploadToOldFolderIsRejectedDuringMove(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		session := d.laptop.session(d, d.oldVault)

@@ -14,12 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tests "strand move" when a vault loses or corrupts files. A move must never delete the last good copy of a file.
-// holder_move_loss_test.go has the cases that run without the e2e tag.
+// This file tests "dcann strand move" when a vault loses or corrupts files. A move must never delete the last good copy of a
+// file. The cases that run without the e2e tag are in holder_move_loss_test.go.
 //
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
-// the content that the shop must get, or the expected error reason.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - d.moveArgs() returns the command line that moves the strand to d.newVault.
+//   - addHolder creates a holder with the same file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
 
 // reportDataLoss makes a gate report that it has lost writes, as after a restore.
 func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -33,8 +35,8 @@ func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler
 		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-06-11T00:00:00Z"}],"places":`), 1))
 }
 
-// A move is interrupted, and the old vault then reports data loss. Whether the move is repeated or cancelled, it must keep the
-// copied files that the old vault lacks or holds in a different version.
+// A move is interrupted, and the old vault then reports data loss. Some copied files are now missing or different at the old
+// vault. The move must keep those copies, whether it is repeated or cancelled.
 func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	t.Parallel()
 	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {

@@ -12,9 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
-// the content that the shop must get, or the expected error reason.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - d.moveArgs() returns the command line that moves the strand to d.newVault.
+//   - addHolder creates a holder with the same file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
 
 func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
@@ -22,7 +24,8 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.laptop.mustRun("vault", "rm", "purchases/deleted")
 		d.newVault.beforeRequest(http.MethodPut, "/2026.json", func() { d.phone.upload("purchases/during", "phone") })
 
-		// The laptop's move stops after the passport names the new vault. The phone can finish it, but not cancel it.
+		// The laptop's move stops after the passport has been pointed to the new vault. The phone can finish the move, but cannot
+		// cancel it.
 		d.interruptAfterDeposit(d.moveArgs()...)
 
 		d.phone.expectStdoutContains("leaving", "strand", "move", "--list")

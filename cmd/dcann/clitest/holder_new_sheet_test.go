@@ -207,8 +207,8 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 		t.Errorf("%s, the replacement took %d operations: expected one", when, seq)
 	}
 
-	// The replacement is finished, so the new sheet is the current one. Another replacement with --lost-sheet must not accept it
-	// as its new sheet.
+	// The replacement is finished, so the new sheet is now the current one. A second replacement with --lost-sheet must refuse to
+	// use that same file as the new sheet.
 	p.resultOf(replace, "--lost-sheet").expect(program.ExitUsage, "current sheet")
 
 	// The wallet has kept the keys that the passport lists.

@@ -134,7 +134,7 @@ func TestSupersededWriteIsSignedAgainOnRetry(t *testing.T) {
 			t.Errorf("after dcann %v: %s: expected a withdrawal as the last event", withdraw, last)
 		}
 
-		// If a recovery has undone the operation, the first retry is refused. Only the second retry performs it again.
+		// If a recovery has undone the operation, the first retry is refused. Only the second retry performs the operation again.
 		end := lost("passport", "deactivate", "--yes", "--key", p.file("daily"), alice)
 		undone, _ := p.readOutbox()
 		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
@@ -382,8 +382,8 @@ func testPermanentRefusal(t *testing.T, p *person) {
 	}
 }
 
-// testQuotaRefusal checks that a write is removed from the outbox if a quota rejects its first attempt. If an earlier attempt's
-// response was lost, the write stays, because the registry may have accepted it.
+// testQuotaRefusal checks that a write is removed from the outbox if a quota rejects its first attempt. If the response to an
+// earlier attempt was lost, the write must stay in the outbox, because the registry may have accepted that attempt.
 func testQuotaRefusal(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	update := []string{"passport", "update", "--key", p.file("a"), "--grant-key", p.file("c"), id}

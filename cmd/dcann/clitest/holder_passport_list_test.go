@@ -106,7 +106,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(h.id+` +deactivated`, "passport", "list")
 }
 
-// Decoys pad a passport's record to 8 digests. Adding four strands, each with a new rotation key, must not increase that number.
+// Decoys pad a passport's record to 8 digests. The test adds four strands, each with a new rotation key. The number of digests
+// must stay at 8.
 func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)

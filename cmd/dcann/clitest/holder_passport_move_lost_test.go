@@ -89,8 +89,8 @@ func TestMoveIsRepeatableAfterBothCountriesAreRestored(t *testing.T) {
 	})
 }
 
-// The recovery sheet must be enough to repeat the move. It may be the holder's only usable key, if the other keys are in a
-// browser or on a device that was added after the backup.
+// The recovery sheet must be enough to repeat the move, because it may be the holder's only usable key. The other keys may be in
+// a browser, or on a device that was added after the backup.
 func TestRecoverySheetCanRepeatMoveLostInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")

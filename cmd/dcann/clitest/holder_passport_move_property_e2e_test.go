@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestPassportMovesSurviveManyRandomRegistryRestores repeats TestPassportMovesSurviveRandomRegistryRestores with 12 more random sequences.
+// TestPassportMovesSurviveManyRandomRegistryRestores repeats TestPassportMovesSurviveRandomRegistryRestores with 12 more random
+// sequences.
 func TestPassportMovesSurviveManyRandomRegistryRestores(t *testing.T) {
 	t.Parallel()
 	for run := uint64(1); run <= 12; run++ {
@@ -15,9 +16,9 @@ func TestPassportMovesSurviveManyRandomRegistryRestores(t *testing.T) {
 	}
 }
 
-// This test needs the real clock. In virtual time, a restored leader's first two entries fall into the same millisecond, so the
-// new log gets a random timeline number in the future. Resolvers would then skip the check under test, which compares the
-// timeline number with the time of the passport's closing.
+// This test needs the real clock. Resolvers compare a new log's timeline number with the time of the passport's closing, and the
+// test covers that check. In virtual time, a restored leader's first two entries fall into the same millisecond. The new log then
+// gets a random timeline number in the future, and resolvers skip the check.
 func TestPassportMoveSurvivesRestoreOfMidTransferBackup(t *testing.T) {
 	t.Parallel()
 	j := newJourney(t)

@@ -17,11 +17,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tests listing and revoking grants. holder_revoke_test.go has the cases that run without the e2e tag.
+// This file tests listing and revoking grants. The cases that run without the e2e tag are in holder_revoke_test.go.
 //
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must get, or the
-// expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - addHolder creates a holder with the same file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // Looking up a company would reveal to the registry which companies the holder deals with. Listing and renewing grants must
 // therefore make no such lookup, except with --check.

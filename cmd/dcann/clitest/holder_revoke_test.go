@@ -15,9 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
-// expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
-// grants, in alphabetical order.
+// This file uses these helpers:
+//   - addHolder creates a holder with "shoes" in purchases/2026.json.
+//   - approve gives Corner Shop a grant to read that file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A renewal or a move replaces a grant with a successor. Revoking the old grant by its ID must end the successor too.
 func TestRevokingGrantAlsoRevokesItsSuccessors(t *testing.T) {
@@ -101,7 +103,7 @@ func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
 		p.expectGrants("revoked")
 		d.expectShopReads(g, "revoked")
 
-		// The workaround that the error suggests, removing the strand, works while the gate stays empty.
+		// The error suggests removing the strand as a workaround. That works even while the gate stays empty.
 		g = d.approve(p)
 		d.restartEmpty(v, func(*gate.Config) {})
 		p.mustRun("strand", "remove", "--yes", "--id", "purchases")
@@ -109,8 +111,8 @@ func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
 	})
 }
 
-// After a gate erases a customer, it has none of the customer's folders, just like a gate without its disk. But this gate has
-// revoked the grants itself, so the holder's revocation succeeds.
+// A gate that has erased a customer has none of that customer's folders, just like a gate without its disk. But the erasure has
+// revoked the grants, so the holder's revocation succeeds.
 func TestRevocationSucceedsAfterGateErasesCustomer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

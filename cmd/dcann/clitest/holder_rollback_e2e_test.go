@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tests "vault export", "vault undelete" and "passport close" when a vault has lost files or is changed concurrently.
-// holder_rollback_test.go has the cases that run without the e2e tag.
+// This file tests "dcann vault export", "dcann vault undelete" and "dcann passport close" when a vault has lost files or is
+// changed concurrently. The cases that run without the e2e tag are in holder_rollback_test.go.
 //
-// The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the main
-// export. A further argument is the file's content in an extra archive, which keeps a conflicting version.
+// The holder starts with "shoes" in purchases/2026.json. The helper expectExport takes the content that this file must have in
+// the main export. Each further argument is a conflicting version of the file, which must be saved in an extra archive.
 
 // An export must not overwrite an earlier export if that one contains data that the vault has since lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The helper d.moveArgs() returns the command line that moves the strand to d.newVault.
 
 // backdate makes an upstream's files an hour older, so that the next change gives them a later modification time.
 func (d *deployment) backdate(root string) {
@@ -23,7 +23,7 @@ func (d *deployment) backdate(root string) {
 }
 
 // A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. If that may have happened, an export
-// must save the previously exported version of a file in an extra archive, instead of discarding it.
+// must not discard the previously exported version of a file. It must save that version in an extra archive.
 func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file tests repeated requests and sign-ins from one company. holder_signin_test.go has the cases that run without the e2e
-// tag.
-//
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
-// expectGrants takes the statuses of all grants, in alphabetical order.
+// This file tests repeated requests and sign-ins from one company. The cases that run without the e2e tag are in
+// holder_signin_test.go. The tests use these helpers:
+//   - addHolder creates a holder with "shoes" in purchases/2026.json.
+//   - approve gives Corner Shop a grant to read that file.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // Approving or revoking one grant must remind the holder of the company's other grants.
 func TestHolderIsShownOtherGrantsToSameCompany(t *testing.T) {

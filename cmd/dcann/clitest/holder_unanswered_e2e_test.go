@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// This file tests grants whose status the wallet does not know, because a request was delayed or a vault was restored.
-// holder_unanswered_test.go has the cases that run without the e2e tag.
-//
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
-// expectGrants takes the statuses of all grants, in alphabetical order.
+// This file tests grants whose status the wallet does not know, because a request was delayed or a vault was restored. The cases
+// that run without the e2e tag are in holder_unanswered_test.go. The tests use these helpers:
+//   - addHolder creates a holder with "shoes" in purchases/2026.json.
+//   - approve gives Corner Shop a grant to read that file.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A renewal times out, and reaches the gate only after the holder's next command. The later command must take precedence.
 func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {

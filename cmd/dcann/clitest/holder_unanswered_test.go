@@ -14,9 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
-// lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must get, or the
-// expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
+// In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault. Corner Shop may
+// read that file under d.grant. The tests use these helpers:
+//   - addHolder creates a holder with the same file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // The wallet remembers a revocation that the gate has not confirmed, and the next command finishes it.
 func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
@@ -37,8 +39,8 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 		d.laptop.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 
-		// A renewal's response is lost, and a proxy responds to the request for the grant list with an HTML page. The revocation
-		// must still end the successor.
+		// A renewal's response is lost. Then, when the wallet requests the grant list, a proxy returns an HTML page. The
+		// revocation must still end the successor.
 		renewed := string(d.approve(d.laptop).name)
 		d.oldVault.injectFault("lost", isDeposit)
 		d.laptop.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
@@ -117,7 +119,7 @@ func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
 
 		plain.injectFault("404", nil)
 		p.expectExit(program.ExitOK, "Plain Host runs no gate", "grant", "list")
-		p.mustRun("grant", "list") // no fault this time: the wallet finds the provider's gate, and remembers it
+		p.mustRun("grant", "list") // without the fault, the wallet finds the provider's gate and remembers it
 
 		plain.injectFault("404", nil)
 		p.expectExit(program.ExitUnavailable, "404", "grant", "list")

@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// "passport recover" picks the operation to undo by itself if there is exactly one. If there are several, it lists them.
+// If exactly one operation can be undone, "dcann passport recover" picks it automatically. If there are several, the command
+// lists them.
 func TestRecoveryChoosesTheOnlyUndoableOperation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

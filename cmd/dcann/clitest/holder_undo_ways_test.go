@@ -21,8 +21,9 @@ type undoWay struct {
 	name   string
 	source string // the Go file that builds the undo operation
 
-	// undo undoes the operation op on a new device, whose directory contains the files "sheet" and "safe.pem". It first runs the
-	// command without saying which keys to keep, as a hasty user would, and then follows the program's advice.
+	// undo undoes the operation op on a new device. The device's directory contains the files "sheet" and "safe.pem". The
+	// function first runs the command without saying which keys to keep, as a hasty user would. It then follows the program's
+	// advice.
 	undo func(p *person, id, op string, wasThief bool)
 }
 
@@ -153,8 +154,8 @@ func TestUndoOnSameDeviceAddsNoKey(t *testing.T) {
 	})
 }
 
-// After a restore, the key "phone" signs a change, which the repair undoes. The operations lost in the restore still list that
-// key, so the repair must ask whether to keep it.
+// After a restore, the key "phone" signs a change, and the repair undoes that change. The operations that the restore lost still
+// list the key, so the repair must ask whether to keep the key.
 func TestRepairAsksWhetherToKeepSuspectKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")

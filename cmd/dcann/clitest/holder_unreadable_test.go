@@ -15,9 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
-// expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
-// grants, in alphabetical order.
+// This file uses these helpers:
+//   - addHolder creates a holder with "shoes" in purchases/2026.json.
+//   - approve gives Corner Shop a grant to read that file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 // removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns the grant's text.
 func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
@@ -31,8 +33,8 @@ func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 }
 
 // withNewMember re-signs a grant with an unknown JSON member, as a future release might, and returns the new grant's ID. The gate
-// would reject the new grant, so an interceptor translates between the old and new grants in all traffic, and re-signs the
-// receipts.
+// would reject the new grant, so the gate keeps the old one. An interceptor translates between the two grants in all traffic, and
+// re-signs the receipts.
 func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 	old, err := jws.Parse([]byte(d.removeGrantFile(p, g.name)), grant.MaxText)
 	d.check(err)

@@ -23,9 +23,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read that file.
-// expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
-// grants, in alphabetical order.
+// This file uses these helpers:
+//   - addHolder creates a holder with "shoes" in purchases/2026.json.
+//   - approve gives Corner Shop a grant to read that file.
+//   - expectShopReads takes the content that the shop must get, or the expected error reason.
+//   - expectGrants takes the statuses of all grants, in alphabetical order.
 
 func TestInterruptedWalletInitResumesWithSamePassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -71,8 +73,9 @@ func TestInterruptedWalletInitResumesWithSamePassport(t *testing.T) {
 	})
 }
 
-// The first response to each write is lost. Repeating the command must finish the job, and do nothing twice. The first argument
-// of retryUntilSuccess is the minimum number of failures expected.
+// The first response to each write is lost. Repeating the command must finish the job, and must not do any step twice.
+//
+// The first argument of retryUntilSuccess is the minimum number of failures expected.
 func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -215,7 +218,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		v.intercept(rewriteResponses(vault.PathReceipts, func(string) string { return "" }))
 		p.expectExit(program.ExitOK, "no longer shows receipt 0", "receipts")
 
-		// The vault lists the revoked grant as live, plus a grant that it has forged with its own key.
+		// The vault lists the revoked grant as live. It also lists a grant that it has forged with its own key.
 		v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
 			var held vault.Holder
 			d.check(wire.Decode([]byte(list), &held))
@@ -291,8 +294,8 @@ func TestRecoveryUndoesChangesByStolenDevice(t *testing.T) {
 		p.expectGrants("key-gone", "key-gone")
 		d.expectShopReads(g, "key-gone")
 
-		// By default, "vault undelete" restores the thief's version. --version selects the original, which is the first row of
-		// the list.
+		// By default, "dcann vault undelete" restores the thief's version. The --version flag selects the original, which is the
+		// first row of the list.
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
 		p.mustRun("vault", "undelete", "purchases")

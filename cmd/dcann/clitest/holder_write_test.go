@@ -76,8 +76,8 @@ func TestWriteSucceedsIfKeyDirectoryIsReadOnly(t *testing.T) {
 	})
 }
 
-// "strand add" fails if the wallet directory is unusable. If there is no wallet directory, the command succeeds only with --yes,
-// and prints the digest that is needed to remove the strand later.
+// "dcann strand add" fails if the wallet directory is unusable. If there is no wallet directory, the command succeeds only with
+// --yes. It then prints the digest that is needed to remove the strand later.
 func TestAddingStrandWithoutWalletNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -53,8 +53,8 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 	})
 }
 
-// With -o json, the cluster commands print their result as JSON on stdout, and notes on stderr are JSON too. A script
-// could not parse plain text.
+// With "-o json", the cluster commands print their result as JSON on stdout. Their notes on stderr must be JSON too, because a
+// script could not parse plain text.
 func TestClusterCommandsPrintJSON(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
@@ -88,8 +88,8 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 	})
 }
 
-// "cluster check" reports a node that is down as "no answer". If it reported the node as diverged, it would advise the operator
-// to rejoin a node whose data is intact.
+// "dcann cluster check" reports a node that is down as "no answer", and not as diverged. For a diverged node, the command advises
+// the operator to rejoin it. That advice would be wrong for a node whose data is intact.
 func TestUnreachableNodeIsNotReportedAsDiverged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// In each case, the "nodes" field is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the text

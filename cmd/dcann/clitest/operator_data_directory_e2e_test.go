@@ -22,9 +22,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestServersReportUnusableDataDirectory checks each program against the table in docs/reference/servers.md. Each expected
-// outcome is a pattern. It must match either the /readyz response, as "STATUS BODY", or the program's exit, as "exit CODE:
-// OUTPUT".
+// TestServersReportUnusableDataDirectory checks each program against the table in docs/reference/servers.md.
+//
+// Each expected outcome is a pattern, which must match one of two texts. The /readyz response has the form "STATUS BODY". The
+// program's exit has the form "exit CODE: OUTPUT".
 func TestServersReportUnusableDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.FailUnlessRoot(t)

@@ -20,8 +20,8 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 		browse(t, page, form, 200, "Declined (1)")
 		decisions := browse(t, link+"decisions.json", nil, 200, "")
 
-		// An earlier release wrote decision files without the JSON member "public", and told the clerk that declines are never
-		// signed. So "dcann sign" must not sign a decline in such a file.
+		// An earlier release wrote decision files without the JSON member "public". That release promised the clerk that declines
+		// are never signed, so "dcann sign" must not sign a decline in such a file.
 		older := strings.Replace(decisions, `"public"`, `"unknown"`, 1)
 		a.expect(program.ExitUsage, "nothing to sign", "sign", "--yes", "--key", a.key, a.writeFile("older.json", older))
 
@@ -39,7 +39,7 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 		a.update(id, "--name", "Firm SAS")
 		a.expect(program.ExitOK, "accredited +Firm SAS", acceptList...)
 
-		// An organisation that has been accredited cannot be declined, because that would suspend it.
+		// An organisation that has been accredited cannot be declined, because a decline would suspend the organisation.
 		a.update(id, "--name", "Bank")
 		a.expect(program.ExitRefused, "only a first application", "org", "status", "--accreditation-key", a.key, "--status", "declined", id)
 	})

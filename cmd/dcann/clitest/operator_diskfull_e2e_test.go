@@ -55,8 +55,8 @@ func TestNodeOnFullDiskServesReadsAndResumesWrites(t *testing.T) {
 	expectUnavailable(t, node)
 	node.expectOperations(acks)
 
-	// Other programs fill the disk completely, and the node is killed. It then cannot start, and says why. With a little free
-	// space it serves reads again, but still rejects writes.
+	// Other programs fill the disk completely, and the node is killed. The node then cannot start, and says why. With a little
+	// free space, it serves reads again, but still rejects writes.
 	fillDisk(t, dir, 0)
 	node.expectOperations(acks)
 	node.stop(syscall.SIGKILL)

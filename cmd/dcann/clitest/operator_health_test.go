@@ -102,7 +102,7 @@ func TestHealthShowsRoleVersionAndLag(t *testing.T) {
 	})
 }
 
-// cron mails whatever a job prints, so a successful check prints only the server's response.
+// A successful check prints only the server's response, because cron mails whatever a job prints.
 func TestHealthCommandIsQuietWithoutTerminal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -32,8 +32,8 @@ func TestPolicyUpdateWarnsIfKeyRightsChange(t *testing.T) {
 	})
 }
 
-// Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes them, as the
-// given flags imply.
+// Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes existing keys,
+// as the refused command's flags imply.
 func TestRefusedPolicyUpdateSuggestsWorkingCommands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)

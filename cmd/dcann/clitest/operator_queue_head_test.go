@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// An applicant renames itself after the queue was exported as CSV. No matter how the reviewer has edited the file, "org accredit"
-// must detect the change from the row's "head" cell, which names the reviewed operation.
+// An applicant renames itself after the queue was exported as CSV. Each row's "head" cell names the operation that was reviewed.
+// "dcann org accredit" must use that cell to detect the change, however the reviewer has edited the file.
 func TestAccreditationFailsIfApplicantChangedSinceReview(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

@@ -52,8 +52,8 @@ func TestRestoreChoosesTheRightBackupFiles(t *testing.T) {
 		n.expectRestoreOf(first, "--until", then)
 		n.expectRefusalWithoutLoss("oldest backup", "--plan", "--until", "1999-01-01T00:00Z", n.backups)
 
-		// If the newest backup is damaged, the restore falls back to the older one, but only if replaying that backup's change
-		// files reaches the same state.
+		// If the newest backup is damaged, the restore falls back to the older one. It does so only if the older backup and its
+		// change files lead to the same state.
 		n.check(os.Truncate(newest, 2000))
 		n.expectRestoreOf(last)
 		n.check(os.Remove(between))
@@ -134,8 +134,8 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 	})
 }
 
-// The error suggests an --until time. That time is before the newest backup's timestamp, because a backup is taken after its last
-// entry. Restoring to the suggested time must still use that backup.
+// The error suggests a time for --until. A backup is taken after its last entry, so the suggested time is earlier than the newest
+// backup's timestamp. A restore to that time must still use the newest backup.
 func TestSuggestedRestoreTimeIncludesNewestBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

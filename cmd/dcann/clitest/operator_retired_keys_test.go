@@ -113,7 +113,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p.writeFile("D/second.pub", "")
 		p.resultOf(entry).expect(program.ExitUsage, "add --successor")
 
-		// After a restore, the policy may have the successor's key beside that of the previous operator.
+		// After a restore, the policy may list both the successor's key and the previous operator's key.
 		var who wire.Registry
 		if err := wire.Decode([]byte(description), &who); err != nil {
 			t.Fatal(err)

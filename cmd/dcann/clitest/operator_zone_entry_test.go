@@ -30,8 +30,8 @@ func (b zoneBoard) propose(entry string) commandResult {
 	return b.resultOf("zone propose --dir ./zone --reason r --decision %d --out ./%[1]d.json --country %s", b.decisions, entry)
 }
 
-// decide proposes, signs and publishes an entry, and returns xa as the new zone lists it. The remaining arguments are texts that
-// the proposal's output must match.
+// decide proposes, signs and publishes an entry. It returns the new zone's listing of xa. The proposal's output must match each
+// text in "says".
 func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 	b.t.Helper()
 	b.propose(entry).expect(program.ExitOK, says...)
@@ -91,8 +91,8 @@ func TestZoneEntryLeavesUnmentionedKeysAndFieldsUnchanged(t *testing.T) {
 	})
 }
 
-// The first policy lists no checkpoint key. When the second policy introduces a new key, the original key thus appears in no
-// policy. The zone entry must still retire the original key.
+// The first policy lists no checkpoint key, and the second lists only a new one. The original key thus appears in no policy, but
+// the zone entry must still retire it.
 func TestZoneEntryRetiresKeyAbsentFromAllPolicies(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}

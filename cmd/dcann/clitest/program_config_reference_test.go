@@ -24,8 +24,8 @@ import (
 
 //go:generate go test . -run TestConfigReference -update-reference
 
-// TestConfigReference checks that docs/reference/configuration.md is up to date. That page is generated from the flags of "dcann
-// serve" and the comments of node.Config. The test also checks that each field of node.Config has a flag.
+// TestConfigReference checks that docs/reference/configuration.md is up to date. That page is generated from the comments of
+// node.Config and the flags of "dcann serve". The test also checks that each field of node.Config has a flag.
 func TestConfigReference(t *testing.T) {
 	t.Parallel()
 	docs, err := fieldDocs(reflect.TypeFor[node.Config]())

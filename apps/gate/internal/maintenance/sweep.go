@@ -41,7 +41,7 @@ type Sweeper struct {
 	Retention *grants.Pruner
 	Now       func() time.Time
 
-	failedAt sync.Map // job key -> time.Time of its last failure; in memory, so a wrong clock cannot postpone the stored job
+	failedAt sync.Map // job key -> time.Time of its last failure. Not stored, so that a wrong clock cannot postpone a job for good.
 }
 
 // retryJobAfter is the delay before a failed job is retried. The jobs in sweepRun.postponed are retried sooner, by the next

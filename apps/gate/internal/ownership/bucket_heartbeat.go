@@ -46,8 +46,8 @@ func ReadHeartbeat(ctx context.Context, bucket storage.HeartbeatStore, provider 
 	return m, nil
 }
 
-// CheckBucketNotInUse watches the bucket's heartbeat for heartbeatWatch, and returns ErrBucketInUse if a gate renews it. The
-// watch ends early, with nil, if the isHarmless callback accepts a heartbeat.
+// CheckBucketNotInUse watches the bucket's heartbeat for the duration heartbeatWatch. It returns ErrBucketInUse if a gate renews
+// the heartbeat. It returns nil early if the isHarmless callback accepts a heartbeat.
 func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider registry.ID, isHarmless func(Heartbeat) bool) error {
 	bucket, ok := blobs.(storage.HeartbeatStore)
 	if !ok {

@@ -164,8 +164,8 @@ func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. But a running gate that really
-	// shares this store will add this gate to the store's owners. In that case, stop watching the heartbeat.
+	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. However, if the running gate
+	// really shares this store, it will add this gate to the store's owners. Stop watching the heartbeat as soon as that happens.
 	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -190,8 +190,8 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddStoreOwners(t, storeID, journal, branch)
 }
 
-// DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. A gate on such a
-// copy is listed as an owner, but its store lacks the commit named in the bucket's heartbeat.
+// DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. Such a copy lists the
+// gate as an owner, but lacks the commit that the bucket's heartbeat names.
 //
 // Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
 func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat Heartbeat) {

@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 )
 
-// This file replays one file's deletes and undeletes from the journal into a store that has lost writes, as after a restore. A
-// file has at most one live version, and any number of deleted or overwritten versions in the trash.
+// This file replays the deletes and undeletes of one customer file from the journal. The store may have lost them, for example in
+// a restore. A file has at most one live version, and any number of deleted or overwritten versions in the trash.
 //
 // Events are ordered by a counter that rises within the holder's account. Each journal entry carries a counter. A version records
-// two: the counter of its upload, and File.Act, the counter of its last delete or undelete.
+// the counter of its upload. In File.Act, it also records the counter of its last delete or undelete.
 
 // fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the result
 // must not depend on their order. To ensure that, each replay saves what it learns in the versions' rows, for the next replay.
@@ -39,7 +39,7 @@ type pastVersion struct {
 // counter returns the counter of the version's last upload, delete or undelete.
 func (v *pastVersion) counter() int64 { return max(v.row.File.AccountCounterAtWrite(), v.row.File.Act) }
 
-// readHistory reads the live file at the target, and the trashed versions with the given keys.
+// readHistory reads the live file at the given location, and the trashed versions with the given keys.
 func readHistory(t *rows.Txn, at rows.FileLocation, keys []string) *fileHistory {
 	h := new(fileHistory)
 	if live := t.File(at); live != nil {
@@ -75,8 +75,8 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// current returns the version with the highest counter. The exception is when this replay left that version unchanged and a live
-// version exists. The live version is then returned, because an earlier release may have undeleted it without raising its
+// current returns the version with the highest counter. If this replay has not changed that version, current prefers the live
+// version, if there is one. The reason is that an earlier release may have undeleted the live version without raising its
 // counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
@@ -109,8 +109,10 @@ func (h *fileHistory) store(t *rows.Txn, at rows.FileLocation, tr *trash.Bin) (c
 		}
 	}
 
-	// The file exists unless the holder has deleted the current version, or the newest event is the deletion of a lost version.
-	// ReplaceFileWithoutJournal gets zeros below: total usage does not change, and there is no deletion counter to record.
+	// The file is live unless the holder has deleted the current version, or the newest event is the deletion of a lost version.
+	//
+	// The calls of ReplaceFileWithoutJournal below pass zeros, because total usage does not change and there is no deletion
+	// counter to record.
 	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
 	live := current.wanted && !lostDeleteIsNewest
 	switch {

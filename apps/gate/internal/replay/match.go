@@ -17,8 +17,8 @@ import (
 // matcher finds the rows that journal entries refer to. An entry identifies its subject only by a hash (the alias), so finding
 // the subject's row requires a scan of the store.
 //
-// Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are divided by
-// alias, and matched part by part. The journal and the store are each read once.
+// An old journal or a large store may not fit into memory, so the matcher uses a partitioned hash join. It divides the entries
+// and the rows into parts by alias, and matches one part at a time. It reads the journal and the store once each.
 type matcher struct {
 	entries spool.Spool // journal entries in text form
 	rows    spool.Spool // alias + " " + key
@@ -97,8 +97,8 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	})
 }
 
-// match calls apply with the key of each row that has entries, and with those entries, newest first. A row's entries may
-// come in several calls, and the row may have changed since the scan.
+// match calls apply for each row that has journal entries. It passes the row's key and the entries, newest first. One row's
+// entries may be split over several calls. The row may have changed since the scan.
 func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string, entries []journal.Entry) error) error {
 	if m.named == nil {
 		return nil

@@ -151,8 +151,8 @@ func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal
 	})
 }
 
-// erase repeats a customer's erasure. If the erasure is already in progress, erase leaves it to the periodic maintenance (Sweep),
-// which also deletes the files at an upstream.
+// erase repeats a customer's erasure. If the erasure is already in progress, erase does nothing: maintenance.Sweeper will finish
+// the erasure, and also delete the files at an upstream.
 func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
@@ -162,9 +162,9 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 			return nil
 		}
 
-		// Keep a customer who rejoined after the erasure. Usually the entry does not even match such a customer, whose alias
-		// includes Since, the time of joining. But an earlier release leaves Since at 0, so also look for a folder that is newer
-		// than the erasure.
+		// Keep a customer who rejoined after the erasure. A customer's alias includes Since, the time of joining, so the entry
+		// usually does not match a customer who rejoined. An earlier release leaves Since at 0, however. In that case, a folder
+		// that is newer than the erasure shows that the customer rejoined.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.FoldersOf(passport), func(p rows.Folder) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
@@ -178,8 +178,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	return erase.ReplayErasure(ctx, r.store, r.now, passport)
 }
 
-// cancel removes an invitation for one of three reasons: it was cancelled, its customer was erased, or it was redeemed and the
-// store has lost that write. The key identifies one of the invitation's rows.
+// cancel removes an invitation in three cases: the invitation was cancelled, its customer was erased, or the store has lost the
+// write that redeemed it. The key identifies one of the invitation's rows.
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
 	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.InvitationRedeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {

@@ -38,10 +38,12 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
 
-	// Entries that were missing from the store may indicate a rollback. A gate that has the stamps from its last run has already
-	// checked for a rollback, so for that gate the entries are just revocations that the store failed to save. A gate without
-	// stamps assumes a rollback, unless the store has no offset. A store without an offset is from an earlier release, in which
-	// unsaved revocations were normal.
+	// If the replay found entries that the store lacked, the store may have been rolled back. There are three cases:
+	//   - The gate has the stamps from its last run, so it has already checked for a rollback. The entries are just revocations
+	//     that the store failed to save.
+	//   - The gate has no stamps, and the store has no offset. The store is from an earlier release, in which unsaved revocations
+	//     were normal.
+	//   - The gate has no stamps, and the store has an offset. The gate assumes a rollback.
 	lostEntries := hadOffset && changed > 0
 	if gd.stampsMissing && lostEntries && !awaited {
 		seen, knownRestore := gd.stamps.snapshot()

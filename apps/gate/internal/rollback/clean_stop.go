@@ -14,8 +14,9 @@ import (
 
 // cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
 //
-// A record found after a rollback proves nothing: its gate may have restarted, and the rollback may have brought the record back.
-// A running gate therefore relies only on the records that it read at its last verification before the rollback (Guard.stopped).
+// A record that is read after a rollback proves nothing. The gate may have restarted and deleted the record, and the rollback may
+// have undone the deletion. A running gate therefore trusts only Guard.stopped, which it filled at its last verification before
+// the rollback.
 type cleanStop struct {
 	Time int64 // Unix time of the gate's last heartbeat in the store
 	Size int64 // size of the gate's journal, in bytes

@@ -40,7 +40,7 @@ type Guard struct {
 	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
 	invalidations, verified atomic.Uint64
 
-	state atomic.Pointer[RestoreState] // gets a new pointer whenever earlier reads of the store may be wrong
+	state atomic.Pointer[RestoreState] // the pointer is replaced whenever earlier reads of the store may be wrong
 
 	// The pending map holds the grant revocations and replacements that are in the journal, but that the store failed to save. It
 	// maps a grant.Name to a journal.GrantEnding.
@@ -59,7 +59,7 @@ type Guard struct {
 	journaledKeys []string
 
 	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
-	// The first replay clears needsReplay and stampsMissing.
+	// The first replay sets needsReplay and stampsMissing to false.
 	needsReplay   bool
 	stampsMissing bool // the gate's last run saved no stamps for this store
 
@@ -195,8 +195,8 @@ func (gd *Guard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// ReadFromVerifiedStore calls the read function, and then makes sure that the store is verified. If the read function may have
-// seen a rolled-back store, that function is called again.
+// ReadFromVerifiedStore calls read(), and then makes sure that the store is verified. If read() may have seen a rolled-back
+// store, ReadFromVerifiedStore calls it again.
 func (gd *Guard) ReadFromVerifiedStore(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()

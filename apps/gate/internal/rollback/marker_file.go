@@ -18,8 +18,8 @@ import (
 
 // MarkerFile is the content of the marker file, *.seen, which is stored next to the revocation journal.
 //
-// The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. That raises no false
-// alarm, because the gate rejects only a store that is behind the file.
+// The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. The lag raises no
+// false alarm, because the gate rejects only a store that is behind the file.
 //
 // The file has two lines. Earlier releases read only the first:
 //
@@ -56,8 +56,8 @@ func ReadMarkerFile(journalPath, journalID string) (marker MarkerFile, _ error) 
 		return marker, nil
 	}
 
-	// If the read failed for any other reason, the text is invalid, so one of the next two checks returns err. If the file was
-	// read but is invalid, those checks also return err, which is then nil.
+	// The next two checks return err if the text is invalid. After a failed read, err is the read error. If the read succeeded
+	// but the file is damaged, err is nil.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp
@@ -112,7 +112,7 @@ func (f MarkerFile) IsDataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
 		return false
-	case f.store == "": // no marker file, so only an empty store is known to be wrong
+	case f.store == "": // without a marker file, only an empty store is certain to lack the data
 		return storeRow.IsStoreUnused()
 	case storeRow.Migrated != 0: // Migrated is the time of the last write that was copied, in microseconds like LastWrite
 		return f.LastWrite > storeRow.Migrated

@@ -67,8 +67,8 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	return !upToDate && IsStoreOwner(t, storeID, journal)
 }
 
-// updateOwners brings the stored list of owners up to date. Call it before each heartbeat. In a store without a list, every gate
-// that has written a heartbeat is an owner, so the list must be stored first.
+// updateOwners brings the stored list of owners up to date. Call it before each heartbeat. If the store has no list, any gate
+// that has written a heartbeat counts as an owner, so a heartbeat written first would make this gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
 		AddStoreOwners(t, storeID, journal, DatabaseCopyName(t, storeID))

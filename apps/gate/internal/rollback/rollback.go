@@ -13,16 +13,17 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file detects a rollback of the store and repairs it (DESIGN.md, "Rollbacks"). A rollback is a loss of committed
-// writes, as after a failover or a restored disk snapshot. It could bring a revoked grant back.
+// This file detects a rollback of the store and repairs it (DESIGN.md, "Rollbacks"). A rollback is a loss of committed writes, as
+// after a failover or a restored disk snapshot. It could bring a revoked grant back.
 //
-// Detection uses stamps (stamps.go): counters in the store that each write raises, and that the gate also remembers. If the
-// store has a lower stamp than the gate remembers, it has lost writes.
+// Detection uses stamps (stamps.go). A stamp is a counter in the store that each write raises, and that the gate also remembers.
+// If the store has a lower stamp than the gate remembers, the store has lost writes.
 //
 // The repair uses the journal: each gate's own file of revocations and deletions, outside the store. The gate records the
-// rollback in the store, and replays its journal. Several gates may share the store, so grants stay paused until every gate
-// that was running has replayed its journal. The code treats a rollback like a restore from a backup, and the fields named
-// "restored" have the time of either.
+// rollback in the store, and replays its journal. Several gates may share the store, so grants stay paused until every gate that
+// was running has replayed its journal.
+//
+// The code treats a rollback like a restore from a backup. A field named "restored" holds the time of a restore or a rollback.
 
 const (
 	// heartbeatInterval is how often an idle gate writes to its store. The write proves that the gate is able to store a
@@ -62,8 +63,8 @@ func (r *LossHistory) AddDataLossPeriod(fromUnix, toUnix int64) {
 	}
 }
 
-// FirstLossAfter finds the first restore or rollback after the given Unix time, and returns the start of the time span that it
-// lost.
+// FirstLossAfter finds the first restore or rollback after the given Unix time. It returns the start of the period whose writes
+// were lost.
 func (r LossHistory) FirstLossAfter(afterUnix int64) (lossStart int64, found bool) {
 	for _, span := range r.Lost {
 		if span[1] > afterUnix+1 { // a span ends at most a second after its restore
@@ -88,8 +89,8 @@ func (r LossHistory) waitingSince() (last int64) {
 }
 
 // TrashPurgeSuspendedSince returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That
-// journal may record the undeletion of a file that the store still has in its trash. Nothing is therefore purged from the trash
-// for accounts.TrashRetention after the returned time.
+// journal may record the undeletion of a file that the store still has in its trash. Purging of the trash is therefore suspended
+// until accounts.TrashRetention has passed since the returned time.
 func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
@@ -290,9 +291,9 @@ func (gd *Guard) hasPending() bool {
 	return false
 }
 
-// heartbeat records in the store that this gate's journal is in use, and up to which offset the store has the journal's entries.
-// The afterReplay function is nil except right after a replay, when the caller uses it to edit the LossHistory row in the same
-// transaction.
+// heartbeat records in the store that this gate's journal is in use. It also records the offset up to which the store has the
+// journal's entries. Right after a replay, the caller passes afterReplay to edit the LossHistory row in the same transaction. At
+// other times, afterReplay is nil.
 func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) error {
 	gd.dirty.Store(false)
 
@@ -300,8 +301,9 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 	journaledKeys := gd.journaledKeys // read before the journal's size, so entries past the stored offset keep their jobs
 	gd.mu.Unlock()
 
-	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.
-	// So if nothing is pending and the store has these stamps, it also has every entry up to that size.
+	// Read the journal's size first, and the stamps afterwards. An entry is appended only after it was committed or became
+	// pending, so the stamps cover every committed entry up to that size. If nothing is pending, a store that has these stamps
+	// has all of those entries.
 	now := gd.now()
 	size, err := gd.journal.Size()
 	if err != nil {

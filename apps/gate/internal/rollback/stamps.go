@@ -154,9 +154,9 @@ func StoredCommitStamp(t *rows.Txn, journalID string) (stamp int64) {
 	return stamp
 }
 
-// storeIsBehind reports whether any stored stamp is lower than its remembered value in the "seen" slice. The caller must get that
-// slice from the snapshot method before t begins. A later slice could include a commit that is not yet visible to t, which would
-// look like a rollback.
+// storeIsBehind reports whether any stored stamp is lower than its remembered value in the "seen" slice. The caller must take
+// that snapshot before the transaction t begins. A later snapshot could include a commit that t cannot see yet, and the missing
+// commit would look like a rollback.
 func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	stored := map[string]int64{}
 	for _, e := range rows.Scan[int64](t, s.prefix(), "", rows.NoLimit) {
@@ -171,8 +171,8 @@ func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	return false
 }
 
-// forget resets each remembered stamp that has not changed since the "seen" snapshot. Call it after the rollback that lost these
-// stamps has been recorded in the store.
+// forget resets each remembered stamp that has not changed since the "seen" snapshot. Call it only after the rollback has been
+// recorded in the store.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {
 		for slot, stamp := range seen {
@@ -225,7 +225,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 type stampedTx struct {
 	storage.Tx
 	wrote             bool
-	wroteCustomerData bool     // it has written a row under a prefix in customerData
+	wroteCustomerData bool     // the transaction has written a row under a prefix in customerData
 	entries           []string // to append to the journal after the commit
 	jobKeys           []string // keys of the job rows that append the entries if the gate crashes first
 }

@@ -12,9 +12,9 @@ import (
 
 // This file encodes and decodes rows as CBOR, and protects the rows that control access with a checksum.
 
-// checksumMember is the encoded start of the last member in a checksummed row's CBOR map. The member is named "~crc", and holds
-// the CRC-32C of the row's key and of all preceding bytes. An earlier release ignores the member, and drops it when rewriting the
-// row, so a row without a checksum can be valid.
+// checksumMember is the encoded start of the last member in a checksummed row's CBOR map. The member is named "~crc". It holds
+// the CRC-32C of the row's key and of all preceding bytes. A row without a checksum can be valid, because an earlier release
+// ignores the member and drops it when rewriting the row.
 //
 // The member is found by its position at the end of the row, not by decoding. A flipped bit therefore has one of two effects. A
 // flip in the data or the CRC fails the checksum. A flip in checksumMember itself makes the row look as if it had no checksum,
@@ -43,8 +43,8 @@ func HasChecksum(value []byte) bool {
 	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
 }
 
-// Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. If it has one, FailClosed
-// replaces v with a value that allows nothing, such as a revoked grant, and the transaction continues.
+// Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. FailClosed replaces v with a
+// value that allows nothing, such as a revoked grant, and the transaction continues.
 func (d *rowCache) Decode(key string, value []byte, v any) error {
 	err := DecodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A restore loses the Folder rows and PrefixLeftovers rows that are newer than the backup, but the files stay at the upstream. So
-// the revocation journal also records which customer uses each upstream folder. Because the journal outlives an erased customer,
-// it identifies the customer and the folder only by their aliases.
+// The revocation journal records which customer uses each upstream folder. Without it, a restore would lose track of some files:
+// it loses the Folder rows and PrefixLeftovers rows that are newer than the backup, but the files stay at the upstream. The
+// journal outlives an erased customer, so it identifies the customer and the folder only by their aliases.
 
 // FolderClaim records whether a folder at the upstream may contain a customer's files.
 type FolderClaim struct {
@@ -37,8 +37,8 @@ const (
 func (c FolderClaim) IsHeld() bool { return c.State != "" && c.State != ClaimReleased }
 
 // UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. The path lists the hashes
-// of the folder's ancestors, and then the folder's own hash. So one alias is a prefix of another exactly when the folders are
-// nested.
+// of the folder's ancestors, and then the folder's own hash. A folder's alias is therefore a prefix of the aliases of its
+// subfolders, and of no others.
 func UpstreamFolderAlias(folder string) string {
 	var hashes []string
 	for above := range PathPrefixes(folder + "/") {

@@ -47,8 +47,8 @@ func ParseJob(key string) Job {
 	return Job{Key: key, Due: when, Kind: JobKind(kind), Subject: subject}
 }
 
-// DueImmediately is the due time of a job that need not wait. The current time is not used, because if the clock is fast and is
-// later corrected, the job would be due in the future.
+// DueImmediately is the due time of a job that need not wait. The current time would be unsafe: if a fast clock were corrected
+// later, the job's due time would lie in the future.
 var DueImmediately = time.Unix(1, 0)
 
 // IsDestructive reports whether a job of this kind expires or deletes something once its due time has passed.

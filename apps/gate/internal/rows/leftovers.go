@@ -44,8 +44,10 @@ func (t *Txn) HasLeftoverFilesFromMove(folder Folder) bool {
 }
 
 // FindOverlappingLeftoverFolder looks for leftovers in this upstream folder, its parents or its subfolders. For the first match,
-// it returns the owner's passport alias and the folder. It ignores a PrefixReserved row without a matching PrefixLeftovers row. A
-// 0.21.0 gate leaves such a PrefixReserved row behind when it deletes leftovers.
+// it returns the owner's passport alias and the folder.
+//
+// It ignores a PrefixReserved row without a matching PrefixLeftovers row. Release 0.21.0 leaves such rows behind when it deletes
+// leftovers.
 func (t *Txn) FindOverlappingLeftoverFolder(folder string) (ownerAlias, leftoverFolder string) {
 	var candidates []string
 	for above := range PathPrefixes(folder + "/") {

@@ -16,19 +16,19 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file is the schema of the gate's store: the keys, the types of the rows, and simple queries. Its terms:
+// This file is the schema of the gate's store: the keys, the types of the rows, and simple queries. It uses these terms:
+//   - A folder holds the files of one strand of a holder. Stored field names call it a "place".
+//   - To deposit a grant is to upload it to the gate.
+//   - The trash keeps deleted files and folders until they are purged.
+//   - The integrity check reads all files to find damage.
+//   - An upstream is an existing storage server that holds the files instead of the gate's own blob store.
 //
-// A folder holds the files of one strand of a holder; stored field names call it a place. To deposit a grant is to upload it to
-// the gate. The trash keeps deleted files and folders until they are purged. Sweep is the periodic maintenance, and the integrity
-// check reads all files to find damage. An upstream is an existing storage server that holds the files instead of the gate's own
-// blob store.
-//
-// The revocation journal is a file outside the store that lists revocations and deletions. It is replayed after a restore or a
-// rollback, in which the store loses writes. A counter in each account orders the account's journal entries. The fields named Act
-// keep the counter of the last entry that has changed their row.
+// The revocation journal is a file outside the store that lists revocations and deletions. It is replayed when the store has lost
+// writes in a restore or a rollback. A counter in each account orders the account's journal entries. A field named Act holds the
+// counter of the last entry that changed the row.
 //
 // Some row types have two methods for damaged data (checksum.go). FailClosed turns a damaged row into one that allows nothing.
-// validUnchecked reports whether a row without a checksum, as earlier releases wrote it, can be trusted.
+// validUnchecked reports whether a row without a checksum can be trusted. Earlier releases wrote such rows.
 
 // The format versions of the store and its backups.
 const (
@@ -38,8 +38,10 @@ const (
 	FormatNewest  = FormatSecrets
 )
 
-// The keys of all rows. Each comment has the form "+ rest of the key: value". "path" means a folder's path. Values are CBOR maps
-// keyed by field name, so renaming a field needs a new format. Times are Unix seconds in values, and TimeKey strings in keys.
+// The keys of all rows. Each comment has the form "+ rest of the key: value", in which "path" means a folder's path.
+//
+// Values are CBOR maps keyed by field name, so renaming a field requires a new format. In a value, a time is in Unix seconds. In
+// a key, a time is a TimeKey string.
 const (
 	KeyGate           = "!gate"      // StoreInfo; sorts first
 	KeyConsents       = "!ok-losses" // gate.usedConsents
@@ -56,7 +58,7 @@ const (
 	PrefixAccount        = "a/"  // + passport or company ID: Account
 	prefixSubscriber     = "b/"  // + path + " " + grant ID: no value; indexes subscribed grants
 	PrefixGrantFeed      = "c/"  // + company + "/" + time: vault.Change; + company + "~": the newest time in that list
-	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
+	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for maintenance.Sweeper
 	PrefixUncounted      = "e/"  // + path + " " + grant ID: number of file changes not yet in the grant feed
 	PrefixFile           = "f/"  // + path + "/" + file name: File
 	PrefixGrant          = "g/"  // + grant ID: Grant; + grant ID + "/" + path: grant.Accesses
@@ -127,7 +129,7 @@ type Account struct {
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
-	Log    string `cbor:",omitempty"` // origin of the log that proved the record; earlier releases store neither this nor Mark
+	Log    string `cbor:",omitempty"` // origin of the log that proved the record; earlier releases omit Log and Mark
 	Mark   []byte `cbor:",omitempty"` // the resolver's summary of the record; see lookups/restore.go
 
 	Customer, Blocked bool  `cbor:",omitempty"`
@@ -143,7 +145,7 @@ type Account struct {
 
 func (Account) validUnchecked([]byte) bool { return true }
 
-// FailClosed blocks the customer until the provider unblocks them. The keys are fetched from the registry again.
+// FailClosed blocks the customer until the provider unblocks them. It also makes the gate fetch the keys from the registry again.
 func (a *Account) FailClosed() {
 	a.Blocked = true
 	a.Customer = true
@@ -377,9 +379,10 @@ func (t *Txn) FoldersOf(holder registry.ID) (folders []Folder) {
 	return folders
 }
 
-// MergeStrandsIntoOneFolder merges the disclosed strands of all the holder's folders into one Folder without a path. The result
-// is used to check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's
-// record lists one of these strands.
+// MergeStrandsIntoOneFolder merges the disclosed strands of all the holder's folders into one Folder without a path.
+//
+// A grant that only shows identity links names no folder, so the gate checks it against this merged Folder. Such a grant is valid
+// while the holder's record lists one of the merged strands.
 func (t *Txn) MergeStrandsIntoOneFolder(holder registry.ID) (merged Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
@@ -389,7 +392,8 @@ func (t *Txn) MergeStrandsIntoOneFolder(holder registry.ID) (merged Folder) {
 	return merged
 }
 
-// FileLossAcceptedAt returns the Unix time of the last file loss that an operator accepted, or 0. It covers all gates on this store.
+// FileLossAcceptedAt returns the Unix time of the last file loss that an operator accepted, or 0. The acceptance applies to all
+// gates on this store.
 func (t *Txn) FileLossAcceptedAt() (unixSeconds int64) {
 	t.Get(KeyLoss, &unixSeconds)
 	return unixSeconds

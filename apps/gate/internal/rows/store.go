@@ -43,11 +43,11 @@ type Txn struct {
 	storage.Txn
 	cache *rowCache
 
-	// Presigned is a receipt that the caller signed before the update, to hold the lock for less time. It may be nil. If the
-	// grant has received another receipt meanwhile, grants.Receipts.add signs a new one.
+	// Presigned is a receipt that the caller signed before the update, so that the update holds the lock for less time. It may be
+	// nil. If the grant has gained another receipt since then, grants.Receipts.add signs a new receipt.
 	Presigned *grant.Receipt
 
-	Actor    registry.ID   // the client that requested the update, or empty; gets no notice of its own actions
+	Actor    registry.ID   // the client that requested the update, if any. It is not notified of its own actions.
 	toCount  []string      // keys for Store.CountQueue
 	toNotify []registry.ID // companies for Store.NoticeQueue
 }
@@ -62,7 +62,8 @@ func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
 	return &Txn{Reader: r, Tx: tx, Codec: cache, cache: cache}
 }
 
-// RunInOpenTransaction runs fn within a transaction that the caller has begun. RunInOpenTransaction uses no cache, takes no lock and starts no background work.
+// RunInOpenTransaction runs fn within a transaction that the caller has begun. It uses no cache, takes no lock and starts no
+// background work.
 func RunInOpenTransaction(tx storage.Tx, fn func(*Txn) error) error {
 	return newTxn(tx, tx, nil).run(fn)
 }

@@ -59,8 +59,8 @@ func (t *Txn) RecordFileChange(at FileLocation) {
 	}
 }
 
-// RecordFileChange calls Txn.RecordFileChange in its own transaction. It is used for files at an upstream. The file has already
-// changed there, so the change must be recorded even if ctx is cancelled.
+// RecordFileChange calls Txn.RecordFileChange in a new transaction. It is used for files at an upstream. The file has already
+// changed at the upstream, so the change must be recorded even if ctx is cancelled.
 func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
@@ -72,11 +72,11 @@ func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
 	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordFileChange(at); return nil })
 }
 
-// AllocateListKey returns the key for the next item in a party's list of receipts or changes. The list is identified by its key
-// prefix. The last cursor is stored under that prefix followed by "~".
+// AllocateListKey returns the key for the next item in a party's list of receipts or changes. listPrefix identifies the list. The
+// list's last cursor is stored under listPrefix + "~".
 //
-// The caller holds that party's lock, so cursors rise in commit order, and a client that resumes from a cursor skips nothing.
-// Cursors are times, so they keep rising after a restore.
+// The caller holds that party's lock, which makes cursors rise in commit order. A client that resumes from a cursor therefore
+// skips nothing. Cursors are times, so they keep rising after a restore.
 func (t *Txn) AllocateListKey(listPrefix string, now time.Time) string {
 	var last int64
 	t.Get(listPrefix+"~", &last)

@@ -24,8 +24,8 @@ type Pass struct {
 	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
 }
 
-// Stage is one scan within a pass. It resumes from resumeAfter, which is either empty, or a prefix of a position that
-// the stage reported to its ProgressFunc.
+// Stage is one scan within a pass. It resumes after the position resumeAfter, which is empty for a new scan. Otherwise
+// resumeAfter is a prefix of a position that the stage once reported to its ProgressFunc.
 type Stage func(ctx context.Context, resumeAfter string, reportProgress ProgressFunc) error
 
 // ProgressFunc is a stage's progress callback. All work up to the position is finished, and itemsVisited counts the items
@@ -105,7 +105,7 @@ type Runner struct {
 	// connection open.
 	Polling chan struct{}
 
-	row, stored PassState // the current state, and the state that this gate last saw in the store
+	row, stored PassState // row is the current state; stored is what this gate last saw in the store
 	retryAt     time.Time // no new attempt before this time, after a failed run
 }
 

@@ -8,8 +8,8 @@ import (
 // maxTasks limits the number of keys in a Queue, to bound its memory. Further keys are dropped.
 const maxTasks = 10_000
 
-// Queue runs background tasks, with one goroutine per key. Triggers for a key that arrive during its run are coalesced
-// into one further run.
+// Queue runs background tasks, with one goroutine per key. If a key is triggered during its run, even several times, the task
+// runs once more.
 type Queue struct {
 	added chan string // keys that have no goroutine yet
 
@@ -41,8 +41,8 @@ func (q *Queue) Trigger(key string) {
 	}
 }
 
-// RunTasks calls the run function for each triggered key until ctx is cancelled. If the key is triggered again meanwhile, the run
-// function is called once more, unless it has itself received that trigger from its channel argument.
+// RunTasks calls run() for each triggered key until ctx is cancelled. If the key is triggered again during the call, RunTasks
+// calls run() once more. A call can prevent that by receiving the trigger from its "retriggered" channel.
 func (q *Queue) RunTasks(ctx context.Context, run func(ctx context.Context, key string, retriggered <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

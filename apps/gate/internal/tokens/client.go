@@ -20,9 +20,9 @@ import (
 
 // This file authenticates the requests that carry an access token. tokens.go issues the tokens.
 //
-// A client gets a token by signing with a key from its registry record. Each request checks that the record still lists that key,
-// using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
-// any of these gates has verified, and the record's version (Seq).
+// A client gets a token by signing with a key from its registry record. For each request, the gate uses a proof from the registry
+// to check that the record still lists that key. All the provider's gates share the client's rows.Account. The account caches the
+// newest verified keys, and the record's version (Seq).
 
 // MaxProofAgeDuringOutage is how old the last proof of a client's keys may be while the client's registry is unreachable.
 // Until the proof is that old, the client may still make requests that only revoke or list.
@@ -146,8 +146,8 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, freshness Proo
 	return caller, nil
 }
 
-// lastKeys returns the newest keys that any of the provider's gates has verified within MaxProofAgeDuringOutage. It uses the
-// keys stored in the account if this gate's own copy of the record is unproved, or older than the account's.
+// lastKeys returns the newest keys that any of the provider's gates has verified within MaxProofAgeDuringOutage. It uses the keys
+// in the account if this gate's cached record is unproved, or if the account has a newer version.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.PartyIfFresh(MaxProofAgeDuringOutage, now)
 	err := lookups.RequireProved(keys)

@@ -106,7 +106,7 @@ func (ts *Secrets) usable(row rows.StoreInfo, maxAge time.Duration) (secrets []r
 	now := ts.Now()
 	for _, secret := range row.Tokens {
 		age := now.Sub(time.Unix(secret.Made, 0))
-		if age.Abs() < maxAge { // Abs, so that a secret created under a fast clock does not last for years
+		if age.Abs() < maxAge { // Abs keeps a secret that was created under a fast clock from lasting for years
 			secrets = append(secrets, secret)
 		}
 	}
@@ -129,7 +129,7 @@ func (ts *Secrets) SigningKey(ctx context.Context) (key []byte, _ error) {
 			return
 		}
 
-		// Keep the previous secret even if it has expired here, because another gate's clock may lag.
+		// Keep the previous secret even if it has expired by this gate's clock, because another gate's clock may lag.
 		key = rows.NewSecret()
 		last := row.Tokens[:min(1, len(row.Tokens))]
 		row.Tokens = append([]rows.TokenSecret{{Key: key, Made: ts.Now().Unix()}}, last...)
@@ -159,9 +159,10 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// PersistSecretRevocation records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at
-// other gates and after a restart. It also upgrades the store's format, because a database failover can bring back an old format
-// with a permanent secret.
+// PersistSecretRevocation records in the store any key theft that this gate has learned of. This keeps the old secrets revoked at
+// other gates and after a restart.
+//
+// It also upgrades the store's format, because a database failover can bring back an old format with a permanent secret.
 func (ts *Secrets) PersistSecretRevocation(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {

@@ -166,9 +166,11 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	}
 
 	// The verify function checks the assertion against the newest known keys, from the registry record p or from the client's
-	// account. If the check fails and p has no recent proof, the error only reports the missing proof, and so does not reveal
-	// whether the client has an account. The exception is when p.Missing is set, which happens only for clients with an account:
-	// the check's own error is then returned.
+	// account.
+	//
+	// If the check fails and p has no recent proof, the error reports only the missing proof. This hides whether the client has
+	// an account. If p.Missing is set, however, verify returns the check's own error. Only clients with an account can have
+	// p.Missing set.
 	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
@@ -181,8 +183,8 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		return key, err
 	}
 
-	// A company with an account is first checked against the cached record. A holder's record is always fetched anew: when the
-	// holder replaces a stolen key and signs in, the gate sees the new record and rejects the thief at once.
+	// A company with an account is first checked against the cached record. A holder's record is always fetched anew, so that the
+	// gate rejects a thief as soon as the holder has replaced the stolen key and signed in.
 	if found && scope != vault.ScopeHolder {
 		if key, err := verify(tk.Lookups.LookUpNoOlderThanAccount(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
@@ -239,7 +241,7 @@ func (tk *Service) spend(ctx context.Context, a *grant.Assertion) error {
 	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])
 
 	return tk.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
-		if a.Issued.Unix() < tk.Guard.LastRestoreUnix() { // the store may have lost the record of its use
+		if a.Issued.Unix() < tk.Guard.LastRestoreUnix() { // the store may have forgotten that the assertion was used
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.Now().UTC().Format(time.RFC3339))

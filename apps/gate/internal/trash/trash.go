@@ -20,11 +20,11 @@ import (
 // Bin keeps deleted folders, and deleted or overwritten files, for accounts.TrashRetention. The holder can undelete them in that
 // time. Then a scheduled job purges them.
 //
-// An account has two totals for its quota: Live without the trash, and Held with it.
+// An account has two totals for its quota: Live excludes the trash, and Held includes it.
 //
 // Deletes and undeletes also go into the revocation journal, which is replayed if the store loses writes. Each journal entry gets
-// the next value of a counter in the holder's account, which is approximately the time in microseconds. The folder or file keeps
-// that value in its field Act, so that a replay can tell whether an entry is newer than the row.
+// the next value of a counter in the holder's account. The counter is approximately the time in microseconds. The folder or file
+// keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
 type Bin struct {
 	Store rows.Store
 	Now   func() time.Time
@@ -34,7 +34,8 @@ type Bin struct {
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
-// keep moves a file of folder p into the trash, or the folder itself if the name is empty. It returns the ID to pass to Undelete.
+// keep moves the named file of folder p into the trash. If the name is empty, it moves the folder itself. It returns the ID to
+// pass to Undelete.
 func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
@@ -47,9 +48,11 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 	return id
 }
 
-// ReplaceFile stores f at a location, or deletes the file at that location if f is nil. The old version is moved to the trash,
-// and a deletion is recorded in the revocation journal. withTrashChange is added to the account's Held total, which grows with a new
-// upload, but not with a move to or from the trash.
+// ReplaceFile stores f at a location, or deletes the file at that location if f is nil. It moves the old version to the trash,
+// and records a deletion in the revocation journal.
+//
+// The withTrashChange argument is added to the account's Held total. That total grows with a new upload, but not when a file
+// enters or leaves the trash.
 func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, withTrashChange rows.Usage) {
 	var counter int64
 	if p := (rows.Folder{}); f == nil && t.Get(rows.PrefixStrandFolder+at.Path, &p) {
@@ -208,8 +211,8 @@ var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal t
 // merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
 // that journal may undelete the item.
 //
-// Only a requested purge goes into the journal, so a replay never removes a version that merely expired. After a restore from a
-// backup, such a version may be the newest one left.
+// Only a requested purge goes into the journal. A replay must not remove a version that merely expired, because after a restore
+// from a backup that version may be the newest one left.
 func (tr *Bin) Purge(ctx context.Context, key string, byRequest bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
@@ -227,7 +230,8 @@ func (tr *Bin) Purge(ctx context.Context, key string, byRequest bool) error {
 
 // PurgeAll purges what a customer has deleted so far, at the provider's request.
 func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
-	// Trash IDs begin with the deletion time, so items that are deleted during this call sort after this key, and are skipped.
+	// Skip the items that are deleted during this call. Trash IDs begin with the deletion time, so those items sort after this
+	// key.
 	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
 	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.RawValue) error {
 		if id >= began {

@@ -197,8 +197,8 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// UnderlyingError returns the error from reading the upload, if reading failed and err is not nil. In all other cases it returns
-// err. The method is needed because storage backends wrap a reader's error in many ways.
+// UnderlyingError replaces a non-nil err with the error from reading the upload, if reading failed. Otherwise it returns err. The
+// method is needed because storage backends wrap a reader's error in many ways.
 func (u *Upload) UnderlyingError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -233,7 +233,7 @@ func (u *Upload) ClearWriteDeadline() {
 // SHA256 returns the SHA-256 of the content, once all of it is read.
 func (u *Upload) SHA256() []byte { return u.hash.Sum(nil) }
 
-// ReceiptDigest is like Sum, but returns the hash in the format that receipts use.
+// ReceiptDigest is like SHA256, but returns the hash in the format that receipts use.
 func (u *Upload) ReceiptDigest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
 // FileExtension returns the file name extension for an appended file, based on its media type. It never returns an executable's
