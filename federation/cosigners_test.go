@@ -53,7 +53,7 @@ func TestCosignerCanUseMLDSAKey(t *testing.T) {
 }
 
 // ML-DSA keys are large. With 25 countries and 8 auditors, the trust file is just within its size limit. Long cosigner names push
-// it over the limit, and the proposal must then be refused.
+// the file over the limit, and the proposal must then be refused.
 func TestOversizedTrustFileIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -108,8 +108,8 @@ func (c Country) logLines(includeEnded bool, suffix string) (text string) {
 	return text
 }
 
-// Log is one signing key of a country's log. A restore from a backup, a new key and a new operator each need a new Log, and
-// a decision of the board.
+// Log is one signing key of a country's log. A new Log is needed after a restore from a backup, a key change or a change of
+// operator. Each new Log requires a decision of the board.
 type Log struct {
 	Key      string `json:"key"` // note verifier key; its name is the origin
 	Decision string `json:"decision,omitzero"`
@@ -119,8 +119,8 @@ type Log struct {
 	// so the handover does not depend on the old operator.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
-	// Ended means that the key is no longer accepted for new checkpoints. It stays in the zone, because the record of a
-	// person who has moved to another country still contains checkpoints that this key has signed.
+	// Ended means that the key is no longer accepted for new checkpoints. The key stays in the zone, because checkpoints signed
+	// with it remain in the records of people who have moved to another country.
 	Ended bool `json:"ended,omitzero"`
 }
 
@@ -178,8 +178,8 @@ func (cs Countries) Witnesses(c *Country) (witnessCountries []*Country) {
 
 // TrustFile returns the keys and the quorum that a client requires of a country by default, as a C2SP tlog-policy.
 func (cs Countries) TrustFile(c *Country) []byte {
-	// A resolver drops its cached results when the trust file changes. The accreditation keys are included in the comment line so
-	// that changing them also drops the cache.
+	// A resolver drops its cached results when the trust file changes. The comment line includes the accreditation keys, so that
+	// a change to those keys also drops the cache.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
 	text = append(text, c.logLines(currentLogs, " "+c.Endpoints[0])...)
 

@@ -85,7 +85,7 @@ func TestInvalidProposalIsRejected(t *testing.T) {
 	fx.wantError(p.Check(fx.published(), fx.now), registry.Invalid, "xz is missing")
 }
 
-// The quorum for fr is two witnesses and the auditor. Neither fr itself nor the suspended pl counts as a witness.
+// The quorum for country fr is two witnesses and the auditor. Neither fr itself nor the suspended country pl counts as a witness.
 func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -113,8 +113,8 @@ func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
 	}
 }
 
-// The test changes the last character of each value in a signed proposal. If the result is still a valid proposal, the
-// summary for the board's members must show the change, and the old signatures must not count.
+// The test changes the last character of each value in a signed proposal. If the result is still a valid proposal, two things
+// must hold: the summary for the board shows the change, and the old signatures do not count.
 func TestTamperingWithSignedProposalIsDetected(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -21,15 +21,15 @@
 //	N.snapshot.json        the version of targets                           online key   7 days
 //	timestamp.json         the version of the snapshot                      online key   24 hours
 //
-// The version of a snapshot or timestamp is the Unix time at which it was signed. So versions keep rising even if the
-// signer has lost its files.
+// The version of a snapshot or timestamp is the Unix time at which it was signed. Versions therefore keep rising, even
+// if the signer has lost its files.
 //
 // # Beyond TUF
 //
 // A Follower differs from a plain TUF client in three ways:
 //
-//   - It rejects a file that is valid for longer than the table says, and a version that lies in the future. So a stolen
-//     online key can freeze the zone for at most a week after its last use.
+//   - It rejects a file that is valid for longer than the table says, and a version that lies in the future. With these
+//     limits, a thief of the online key can freeze the zone for at most a week after last using the key.
 //   - It never accepts older targets, even after keys have changed.
 //   - It keeps using its zone after the timestamp has expired, until another file expires too. Meanwhile, answers are
 //     marked ZoneStale.

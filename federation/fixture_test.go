@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// fixture is a published test zone with one country, that country's registry and a follower. The zone's board is anna,
-// ben and cleo, of whom two must sign. Only the test moves the clock.
+// fixture holds a published test zone with one country, a registry for that country, and a follower. The zone's board consists of
+// anna, ben and cleo, of whom two must sign. Only the test moves the clock.
 type fixture struct {
 	testing.TB
 	now      time.Time
@@ -147,7 +147,8 @@ func (fx *fixture) published() *federation.Zone {
 
 func (fx *fixture) propose() *board.Proposal { return board.NewProposal(fx.published(), fx.now) }
 
-// publish signs a proposal with each member's key, round-tripping it through JSON before each signature, and publishes it.
+// publish signs a proposal with each member's key, and publishes it. It round-trips the proposal through JSON before each
+// signature.
 func (fx *fixture) publish(p *board.Proposal, members ...string) error {
 	fx.Helper()
 	for _, name := range members {

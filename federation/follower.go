@@ -75,7 +75,7 @@ type Follower struct {
 	refusals    []atomic.Pointer[refusal] // the last 429 response, indexed like Config.Sources
 
 	mu    sync.Mutex   // held together with the directory's lock, and never while fetching from a source
-	roots memorySource // from the pinned root to the newest trusted one; the directory may lack some
+	roots memorySource // the roots from the pinned one to the newest trusted one; the directory may lack some
 }
 
 // NewFollower returns a Follower without a zone. It does no I/O: call Load or Refresh next. The error's kind is Invalid.
@@ -193,8 +193,8 @@ type refusal struct {
 	at  time.Time
 }
 
-// pollSource refreshes from Config.Sources[i]. For sourceRetryInterval after a 429 response, it sends no request and returns that
-// error again.
+// pollSource refreshes from Config.Sources[i]. After a 429 response, it sends no request for sourceRetryInterval, and returns the
+// same error again.
 func (f *Follower) pollSource(ctx context.Context, i int) error {
 	if last := f.refusals[i].Load(); last != nil && time.Since(last.at) < sourceRetryInterval {
 		return last.err
@@ -271,8 +271,8 @@ func (f *Follower) sourceAtNode(baseURL string) Source {
 	return SourceAt(strings.TrimSuffix(baseURL, "/")+wire.PathZone, f.Transport())
 }
 
-// combineResults returns the most significant result of several sources. From most to least significant, these are:
-// ErrSplit (two conflicting zones were signed), success, ErrNotStored (valid, but not on disk), and the first other error.
+// combineResults returns the most significant of the results from several sources. ErrSplit ranks first, because two conflicting
+// zones were signed. Success ranks second, ErrNotStored (valid, but not on disk) third, and the first other error last.
 func combineResults(errs []error) error {
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrSplit) }); i >= 0 {
 		return errs[i]
@@ -317,8 +317,8 @@ func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, err
 	return nil, fs.ErrNotExist
 }
 
-// cachingSource serves countries.json from the current zone if the requested file name, which contains the file's hash, is
-// unchanged. It passes all other requests to Source.
+// cachingSource serves countries.json from the current zone if that file has not changed. The requested name shows this, because
+// it contains the file's hash. All other requests go to Source.
 type cachingSource struct {
 	current *Zone
 	Source
@@ -338,9 +338,9 @@ const DefaultRefresh = time.Minute
 // responds with status 429.
 const sourceRetryInterval = 20 * time.Second
 
-// Run refreshes the zone at the given interval until ctx is done, and calls onRefresh with each result. It refreshes sooner, but at
-// most once per 5 s, if there is no zone, a source is unusable, or Hurry was called. A source that responds with status 429 is
-// skipped for 20 s.
+// Run refreshes the zone at the given interval until ctx is done, and calls onRefresh with each result. It refreshes sooner if
+// there is no zone, if a source is unusable, or if Hurry was called. These early refreshes are at least 5 s apart. A source that
+// responds with status 429 is skipped for 20 s.
 func (f *Follower) Run(ctx context.Context, refreshInterval time.Duration, onRefresh func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -353,7 +353,7 @@ func (f *Follower) Run(ctx context.Context, refreshInterval time.Duration, onRef
 			f.Hurry()
 		}
 
-		// Wait for the interval or for Hurry, but at least for minRefreshInterval.
+		// Wait for the interval or for Hurry, but no less than minRefreshInterval.
 		due := time.After(f.interval(refreshInterval))
 		earliest := time.After(min(refreshInterval, minRefreshInterval))
 		select {

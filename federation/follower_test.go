@@ -178,7 +178,7 @@ func TestBoardCanReplaceStolenKeys(t *testing.T) {
 	fx.must(fx.newFollower(repinned).Refresh(t.Context()))
 	fx.root = first
 
-	// The refresh fails just after the follower has fetched the new root. From then on, it still rejects the stolen key.
+	// The refresh fails just after the follower has fetched the new root. The follower must reject the stolen key from then on.
 	fx.must(os.Remove(filepath.Join(string(fx.dir), "2.targets.json")))
 	fx.wantError(fx.refresh(), registry.Unavailable, "2.targets.json")
 
@@ -191,8 +191,8 @@ func TestBoardCanReplaceStolenKeys(t *testing.T) {
 	}
 }
 
-// Without the keeper, which re-signs timestamp and snapshot, a zone warns after 12 hours, is stale after 24 hours and
-// is unusable after 7 days.
+// The keeper re-signs the timestamp and the snapshot. Without the keeper, a zone causes a warning after 12 hours, is stale after
+// 24 hours, and is unusable after 7 days.
 func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 	t.Parallel()
 	for _, keeperRuns := range []bool{true, false} {
@@ -280,7 +280,7 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 		p.Board = board.FromZone(fx.published())
 		fx.must(fx.publish(p, "anna", "ben"))
 
-		// Simulate a crash that happened before the new timestamp and the files listed in unwritten reached the disk.
+		// Simulate a crash before some files reached the disk: the new timestamp, and the files in the "unwritten" list.
 		fx.write(federation.TimestampFile, old)
 		for _, name := range unwritten {
 			fx.must(os.Remove(filepath.Join(string(fx.dir), name)))

@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a Follower in sync with its local copy of the root zone, the files in Config.Dir. Several processes may
+// This file keeps a Follower in sync with its local copy of the root zone, which is stored in Config.Dir. Several processes may
 // share that directory, so every access takes a file lock and first reloads what the others have written.
 //
-// The zone, the signed list of all registries, is a repository of The Update Framework (TUF). Its "roots" are a chain of
-// files that list the signing keys, beginning with the pinned root, which the user has supplied (Config.Root). Its
+// The zone is the signed list of all registries, published as a repository of The Update Framework (TUF). Its "roots" are a chain
+// of files that list the signing keys. The chain begins with the pinned root, which the user has supplied (Config.Root). The
 // timestamp file leads, by hashes, to all the other current files.
 
 // ErrNotStored, of kind Unavailable, means that a fetched zone is valid and in use, but could not be written to the directory,
@@ -176,7 +176,8 @@ func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 	})
 }
 
-// store writes files to the local copy, unless lockErr says that it could not be locked. The error wraps ErrNotStored.
+// store writes files to the local copy. It writes nothing if lockErr is set, because the directory could not be locked. The error
+// wraps ErrNotStored.
 func (f *Follower) store(lockErr error, files []File) error {
 	err := lockErr
 	if err == nil {

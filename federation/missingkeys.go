@@ -8,9 +8,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The root zone is the signed list of all registries and their keys. This file handles a response from a registry node that is
-// signed by a key which the zone does not list. Either the node is lying, or this Follower's zone is out of date. The resolver
-// finds out by calling isNewest, which refreshes the zone. These refreshes are rate-limited, because any node can trigger them.
+// The root zone is the signed list of all registries and their keys. This file handles the case that a registry node signs a
+// response with a key which the zone does not list. Either the node is lying, or this Follower's zone is out of date. The
+// resolver finds out by calling isNewest, which refreshes the zone. These refreshes are rate-limited, because any node can
+// trigger them.
 
 const (
 	minRefreshInterval = 5 * time.Second // minimum pause after a refresh that found no newer zone
@@ -24,9 +25,9 @@ type missingKeys struct {
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
-// isNewest implements resolver.Zone.IsNewest. It is called when the registry node with the given base URL signs with a key that
-// the given zone version does not list. The result is true if a refresh confirms that no newer zone exists, so the key is really
-// unknown. It is false if a newer zone exists, or if that cannot be determined yet.
+// isNewest implements resolver.Zone.IsNewest. It is called when a registry node signs with a key that the given version of the
+// zone does not list. The "node" argument is that node's base URL. The result is true if a refresh confirms that no newer zone
+// exists, so the key is really unknown. It is false if a newer zone exists, or if that cannot be determined yet.
 func (f *Follower) isNewest(ctx context.Context, node, key string, version registry.ZoneVersion) bool {
 	m := &f.missingKeys
 	keyHash := sha256.Sum256([]byte(key))
@@ -42,7 +43,7 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, version regis
 	if !unchanged() || m.refreshed[keyHash] {
 		return unchanged()
 	}
-	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval { // Abs, because the clock may have been set back
+	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval { // use Abs, because the clock may have been set back
 		return false
 	}
 

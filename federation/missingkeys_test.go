@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// These tests cover a registry that already uses a key which the resolver's copy of the zone does not list yet.
+// In these tests, a registry already uses a new key, but the resolver's copy of the zone does not list that key yet.
 
 // publishCountryChange publishes a change to the zone entry of the registry's country. It does not refresh the follower.
 func (fx *fixture) publishCountryChange(edit func(*federation.Country)) {
@@ -161,7 +161,8 @@ func TestLookupRefreshesZoneIfRegistryHasNewerVersion(t *testing.T) {
 	fx.wantAnswer(false, r, err)
 }
 
-// The only witness rotates its key. With the resolver's outdated zone, the registry's checkpoints then lack a quorum.
+// The only witness rotates its key. The resolver's outdated zone lacks the new key, so the registry's checkpoints seem to have no
+// quorum.
 func TestLookupRefreshesZoneAfterWitnessKeyRotation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

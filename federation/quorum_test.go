@@ -31,7 +31,8 @@ func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 		}
 	}
 
-	// restored returns a change that gives fr a new log, as after a restore, and sets its accreditation keys.
+	// The "restored" helper returns a change that gives country fr a new log, as after a restore. The change also sets fr's
+	// accreditation keys.
 	restored := func(successor jws.Multikey, keys ...jws.Multikey) func(proposal) {
 		return func(p proposal) {
 			fr := *p.Countries.Find("fr")

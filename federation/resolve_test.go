@@ -24,8 +24,8 @@ func (fx *fixture) newResolver(trust resolver.Trust) *resolver.Resolver {
 	return resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 }
 
-// newResolveFunc returns a function that resolves Alice's passport. It first advances all clocks by its argument, and has the
-// registry publish a new seal. All calls share one resolver and its cache.
+// newResolveFunc returns a function that resolves Alice's passport. Before each lookup, the function advances all clocks by the
+// given duration, and makes the registry publish a new seal. All calls share one resolver and its cache.
 func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*resolver.Result, error) {
 	r := fx.newResolver(trust)
 	return func(later time.Duration) (*resolver.Result, error) {
@@ -201,7 +201,8 @@ func TestCustomTrustFileAddsToZoneRequirements(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 
-	// resolveWithTrustFile resolves with an additional trust file that names this log and requires its own witness.
+	// resolveWithTrustFile resolves with an additional trust file. The file names the given log, and requires a witness of its
+	// own.
 	resolveWithTrustFile := func(log string) error {
 		text := "log " + log + "\nwitness own " + newCosigner("shop.example", testkit.Key()).Key + "\nquorum own"
 		own := rogue.Must(proof.ParseTrust([]byte(text)))

@@ -21,9 +21,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Source provides the files of the root zone, the signed list of all registries. The zone is a repository of The Update
-// Framework (TUF): one signed file of metadata for each TUF role, and the list itself, countries.json, as the only
-// "target". A Source need not be trusted, because all files are verified.
+// Source provides the files of the root zone, the signed list of all registries. The zone is a repository of The Update Framework
+// (TUF). It has one signed metadata file for each TUF role. Its only TUF "target" is the list itself, countries.json. A Source
+// need not be trusted, because all files are verified.
 type Source interface {
 	// Open opens a file. The error is fs.ErrNotExist only if the source reports that the file does not exist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
@@ -46,7 +46,7 @@ func TargetFile(contentSHA256 []byte) string { return fmt.Sprintf("%x.%s", conte
 // fileName matches the names of all files of a zone.
 var fileName = regexp.MustCompile(`^(timestamp|[1-9][0-9]{0,18}\.(root|targets|snapshot)|[0-9a-f]{64}\.countries)\.json$`)
 
-// MaxRole is the maximum size of a TUF role's file, that is, of any file but countries.json, in bytes.
+// MaxRole is the maximum size in bytes of a TUF role's file. It applies to every file except countries.json.
 const MaxRole = 64 << 10
 
 // Read returns the content of a file. The error's kind is Unverifiable if the file is too long, and Unavailable if it

@@ -23,12 +23,12 @@ import (
 //
 //   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked after all files are fetched. This lets the
 //     same code open a stored zone that has expired, and detect a split (ErrSplit), which only the later files reveal.
-//   - A timestamp that has the trusted version number but different content is discarded (5.4.3.1). The files that it
-//     names are still fetched, and their errors reported, because such a timestamp means that someone else has the online key.
+//   - A timestamp that has the trusted version number but different content is discarded (5.4.3.1). Such a
+//     timestamp means that someone else has the online key, so the files that it names are still fetched to report their errors.
 //   - Files are persisted at the end, under the names by which they are served, so that the local copy can itself be a
 //     source. Valid roots are always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) are accepted all
 //     together or not at all.
-//   - The timestamp may be requested before the root is checked, but is never used before (earlytimestamp.go).
+//   - The timestamp may be requested before the root is checked, but is used only after that check (earlytimestamp.go).
 //   - Consistent snapshots are required (5.3.12), and delegations are not followed (5.6.7).
 
 // update is one run of the TUF client workflow against one source. Numbers such as 5.1 are steps in the TUF specification.
@@ -253,8 +253,8 @@ func (r *loader) updateTargets(ctx context.Context) error {
 		return err
 	}
 
-	// As an extension to TUF, the targets file names the root that it was signed for. This reveals a source that withholds the
-	// newest root.
+	// As an extension to TUF, the targets file names the root that it was signed for. A mismatch reveals that the source
+	// withholds the newest root.
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
 		return unverifiable("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+

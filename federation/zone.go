@@ -104,8 +104,8 @@ func (z *Zone) Warnings(now time.Time) (warnings []string) {
 	return warnings
 }
 
-// Signers returns the keys whose signatures a client requires on a country's transparency log: the parsed result of
-// Countries.TrustFile. It returns the same pointer until the board changes the zone.
+// Signers returns the parsed result of Countries.TrustFile: the keys that must sign a country's transparency log. It returns the
+// same pointer until the board changes the zone.
 func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 	if cached, ok := z.signers.Load(c.Code); ok {
 		return cached.(*proof.Trust), nil
@@ -227,12 +227,12 @@ func OpenOwn(rootChain []File, ownDir Dir) (z *Zone, newestRootErr error) {
 }
 
 // RootMember is the name of a custom JSON field in the targets file. Its value is the Digest of the root that the targets were
-// signed for. Without this field, a source could withhold a new root unnoticed: if that root replaces only one board member, the
-// new targets may still have enough signatures to verify against the old root.
+// signed for. Without this field, a source could withhold a new root unnoticed. If the new root replaces only one board member,
+// the new targets may still have enough signatures to verify against the old root.
 const RootMember = "x-dcann-root"
 
-// Digest returns the SHA-256 of the signed part of a file, in hexadecimal. A hash of the whole file would not identify
-// it, because anyone can change its whitespace or drop a surplus signature.
+// Digest returns the SHA-256 of the signed part of a file, in hexadecimal. A hash of the whole file would not be a stable
+// identifier, because anyone can change the whitespace or drop a surplus signature.
 func Digest(signedMetadata any) string {
 	text, _ := cjson.EncodeCanonical(signedMetadata) // cannot fail: signing or verifying has encoded the same value
 	return fmt.Sprintf("%x", sha256.Sum256(text))
@@ -254,8 +254,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 				r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
 			// The version of a snapshot or timestamp is the time of signing. Without this check, a thief of the online key could
-			// sign a file that expires at once, and so take the zone out of service. Root and targets always pass the check,
-			// because their versions are small numbers, which as Unix times lie far in the past.
+			// sign a file that expires at once, and so take the zone out of service. Root and targets always pass the check.
+			// Their versions are small numbers, which correspond to Unix times far in the past.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}

@@ -1,13 +1,13 @@
-// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change. It replays every leaf
-// to check that the registry has obeyed the rules, which package audit implements. This package fetches and stores the leaves,
-// and stores the evidence if the registry breaks a rule. A witness, which only checks that the log is append-only, becomes an
-// auditor by calling [Auditor.AuditCheckpoint] before it cosigns.
+// Package auditor follows the transparency log of a registry. The log is a Merkle tree with one leaf for each change. The auditor
+// replays every leaf to check that the registry has obeyed the rules. Package audit implements those rules. This package fetches
+// and stores the leaves, and stores the evidence if the registry breaks a rule. A witness only checks that the log is
+// append-only. It becomes an auditor by calling [Auditor.AuditCheckpoint] before it cosigns.
 //
 // A checkpoint is the log's origin (its name), size and root hash, signed by the registry. The last leaf of each checkpoint is a
 // seal: a leaf that records the time and the root hash of the registry's map.
 //
-// A leaf is validated only after it is proved to be in a signed log. So a broken node or an attacker on the network can delay the
-// auditor, but cannot make it accuse the registry.
+// A leaf is validated only after it is proved to be in a signed log. A broken node or an attacker on the network can delay the
+// auditor, but cannot forge that proof, and so cannot make the auditor accuse the registry.
 //
 // Each log has a directory, as in package witness:
 //
@@ -17,12 +17,12 @@
 //	suspicion    a rule violation that is not confirmed yet; it blocks all approvals meanwhile
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// New leaves are written first, then the file "audited", and then the state. So after a crash the state can only be behind, and
-// the missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
+// New leaves are written first, then the file "audited", and then the state. A crash can therefore only leave the state behind
+// the other files. The missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
 //
 // Start reading at Auditor.AuditCheckpoint. mirror.go validates new leaves, and download.go fetches them. load.go opens or
 // rebuilds the state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored
-// leaves, and recheck.go the older ones.
+// leaves, and recheck.go repairs the older ones.
 package auditor
 
 import (
@@ -76,7 +76,7 @@ type Auditor struct {
 type status struct {
 	progress       atomic.Pointer[Progress]
 	timelineNumber atomic.Uint64 // timeline number of the registry's newest published log
-	settled        atomic.Bool   // true if no stored suspicion of a rule violation remains to be checked
+	settled        atomic.Bool   // true once every stored suspicion of a rule violation has been checked
 }
 
 // registryConfig is the part of Config that SetRegistry can replace.
@@ -97,8 +97,8 @@ type Progress struct {
 	Rechecked int64           `json:"-"` // leaves read so far by the current pass of RecheckStoredLeaves
 }
 
-// MaintenanceTask identifies a long-running operation on the auditor's local state, during which it approves no checkpoint. The zero
-// value means that none is running.
+// MaintenanceTask identifies a long-running operation on the auditor's local state. The auditor approves no checkpoint while such
+// a task runs. The zero value means that none is running.
 type MaintenanceTask int
 
 const (

@@ -34,8 +34,8 @@ type fixture struct {
 	node *rogue.Node
 }
 
-// newFixture returns a registry with a policy, a provider, a passport and its strand: four subjects in six leaves. The registry's
-// Seal method adds a leaf, and returns a handler that serves the log as of that leaf.
+// newFixture returns a registry with a policy, a provider, a passport and the passport's strand. These four subjects take up six
+// leaves. The registry's Seal method adds a leaf, and returns a handler that serves the log as of that leaf.
 func newFixture(t testing.TB) *fixture {
 	f := &fixture{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
 	f.Auditor = New(Config{
@@ -185,7 +185,8 @@ func TestUnsignedBadDataIsNotReportedAsMisbehaviour(t *testing.T) {
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(out, registry.Invalid) }), registry.Unavailable, "")
 	f.expectAudit(v, nil, "")
 
-	// Corrupt the auditor's leaves file and delete its state. Once auditedFile is removed too, it audits the log from the start.
+	// Corrupt the auditor's leaves file and delete its state. Once auditedFile is removed too, the auditor starts again from the
+	// beginning of the log.
 	f.restart()
 	mustSucceed(os.RemoveAll(f.file(stateDir)))
 	leaves := rogue.Must(os.ReadFile(f.file("leaves")))

@@ -116,8 +116,8 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// reuse copies full tiles from the log that was stored before a restore, if they have the same hash in the target log. It is
-// needed when the old state could not be rewound. It saves most downloads, because a restored registry's log begins with the
+// reuse copies full tiles from the log that was stored before a restore, if they have the same hash in the target log. This is
+// needed when the old state could not be rewound. Copying saves most downloads, because a restored registry's log begins with the
 // leaves in its backup.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth

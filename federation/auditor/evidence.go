@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 )
 
-// checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. The witness that shares the
-// auditor's directory may also have written such a file.
+// checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. The file may also come from
+// the witness, which shares the auditor's directory.
 func (m *mirror) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := m.dir.FindEvidence(claim); kept && m.failed == nil {
@@ -33,7 +33,7 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 		f.Evidence = ""
 	}
 	if err == nil && e.Claim == audit.Rule {
-		_ = m.fs.Remove(m.dir.FilePath(suspicionFile)) // if this fails, the file is ignored because evidence exists
+		_ = m.fs.Remove(m.dir.FilePath(suspicionFile)) // a leftover suspicion file is ignored once evidence exists
 	}
 	if f.Final {
 		m.failed = f

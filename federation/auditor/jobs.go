@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// exclusively runs the job under the Auditor's lock, and waits until it returns or ctx ends. The job runs in its own goroutine,
-// with a context that only Close cancels, because rebuilding the local state can take much longer than a cosignature request.
+// exclusively runs the job under the Auditor's lock, and waits until the job returns or ctx ends. The job runs in its own
+// goroutine, and only Close cancels its context. Rebuilding the local state can take much longer than a cosignature request.
 func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context) error) error {
 	select {
 	case a.lock <- struct{}{}:

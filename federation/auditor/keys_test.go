@@ -32,8 +32,8 @@ func (f *fixture) expectNoEvidence() {
 	}
 }
 
-// Once a checkpoint signed with the new key has proved consistent with the stored checkpoint, the auditor can again report a fork
-// as misbehaviour.
+// The auditor first verifies that a checkpoint signed with the new key is consistent with the stored checkpoint. After that, it
+// can again report a fork as misbehaviour.
 func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 	t.Parallel()
 	for _, grown := range []int{0, 10} {
@@ -61,8 +61,8 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 	}
 }
 
-// The stored checkpoint is ahead of the audited leaves, as after an interrupted audit, so only its signature can reveal a corrupt
-// root hash.
+// The stored checkpoint is ahead of the audited leaves, as after an interrupted audit. Its root hash cannot be checked against
+// the leaves, so only its signature can reveal that the hash is corrupt.
 func TestCorruptStoredCheckpointProducesNoEvidence(t *testing.T) {
 	t.Parallel()
 	for _, rotated := range []bool{false, true} {
@@ -117,8 +117,8 @@ func (f *fixture) openWitness() (*witness.Witness, error) {
 	})
 }
 
-// An auditor whose key has changed fails to start, and advises deleting its checkpoint files. After that is done, it must still
-// detect a fork.
+// An auditor whose key has changed fails to start, and advises deleting its checkpoint files. After the files are deleted, the
+// auditor must still detect a fork.
 func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

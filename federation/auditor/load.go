@@ -1,8 +1,8 @@
 package auditor
 
-// This file opens a mirror, and updates its state to cover all audited leaves. After a restart, that replays only the last few
-// leaves. If the state is missing or damaged, it replays all of them. The state records its position, so an interrupted replay
-// resumes after a restart.
+// This file opens a mirror, and updates the mirror's state to cover all audited leaves. After a restart, only the last few leaves
+// need to be replayed. If the state is missing or damaged, all leaves are replayed. The state records its position, so an
+// interrupted replay resumes after a restart.
 
 import (
 	"context"
@@ -63,9 +63,9 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	return m, nil
 }
 
-// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. A key
-// rotation removes the key from the trust file, and a restore removes the whole log from it, even while a suspicion about that
-// log is pending.
+// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. The key can
+// be missing for two reasons: a key rotation removes the key, and a restore removes the whole log. Either can happen while a
+// suspicion about that log is pending.
 func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
 	if !lacksKeyOf(trust, signed) {
 		return trust.Open(signed)
@@ -161,7 +161,7 @@ func (m *mirror) load(ctx context.Context) error {
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = m.state.DeleteState() // the state may derive from the bad leaves; on failure, the next load detects that
+		_ = m.state.DeleteState() // the state may derive from the bad leaves; if deleting fails, the next load notices
 		m.setActivity(0)
 		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
 			m.dir.FilePath(leavesFile), err))
@@ -197,8 +197,8 @@ func (m *mirror) loadState(ctx context.Context) error {
 	return err
 }
 
-// openState opens the state. It starts with an empty one if the stored state is damaged, is ahead of the audited leaves, or was
-// not built to confirm the pending suspicion.
+// openState opens the stored state. It starts with an empty state instead in three cases: the stored state is damaged, it is
+// ahead of the audited leaves, or it was not built to confirm the pending suspicion.
 func (m *mirror) openState() error {
 	if !m.stale {
 		if err := m.state.Open(); err != nil {

@@ -67,11 +67,11 @@ func readStoredLog(dir witness.LogDir) (storedLog, error) {
 	return l, nil
 }
 
-// formerLog returns the stored log that precedes origin: the same country's log with the highest timeline number below origin's.
-// It returns the zero value if there is none. The two logs' hosts may differ, because another operator may have taken the country
-// over.
+// formerLog returns the stored log that precedes the log named by origin. Among the same country's logs with a lower timeline
+// number, it picks the newest. It returns the zero value if there is none. The two logs' hosts may differ, because another
+// operator may have taken the country over.
 //
-// Unreadable directories, which may belong to other countries, are skipped. Their errors are returned in skipped.
+// formerLog skips unreadable directories, which may belong to other countries. It returns their errors in the "skipped" result.
 func formerLog(data, origin string) (former storedLog, skipped error) {
 	dirs, err := logDirs(data)
 	if err != nil {
@@ -177,9 +177,9 @@ func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 	}
 }
 
-// intactPrefix returns the length, at most n, of a prefix in which two audited logs have the same entries. It does a binary
-// search for their last common seal, because a seal's map root covers all earlier entries. A common leaf of another type proves
-// nothing, because a dishonest restore can replace one entry and keep the later ones.
+// intactPrefix returns the length of a prefix in which two audited logs have the same entries. The length is at most n. It does a
+// binary search for the logs' last common seal, because a seal's map root covers all earlier entries. A common leaf of another
+// type proves nothing, because a dishonest restore can replace one entry and keep the later ones.
 func intactPrefix(a, b io.ReaderAt, n int64) int64 {
 	return int64(sort.Search(int(n), func(i int) bool { return !agreeUpToSeal(a, b, int64(i), n) }))
 }

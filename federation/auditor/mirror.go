@@ -18,12 +18,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// stepLeaves is how many leaves are replayed and committed at a time. The buckets of the state that one step touches need about
-// 10 MB of memory.
+// stepLeaves is how many leaves are replayed and committed at a time. One step needs about 10 MB of memory for the state buckets
+// that it touches.
 const stepLeaves = 4096
 
-// mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,
-// replayed against the registry's rules. It grows toward a target, the largest signed checkpoint (size and root hash) seen.
+// mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated by replaying them
+// against the registry's rules. It grows toward a target, which is the largest signed checkpoint (size and root hash) seen so
+// far.
 type mirror struct {
 	fs     vfs.FS
 	dir    witness.LogDir
@@ -46,7 +47,7 @@ type mirror struct {
 	log    merkle.Log // the right edge of the Merkle tree
 	rules  audit.Checker
 	loaded bool
-	stale  bool // load must discard the state
+	stale  bool // the load method must discard the state
 
 	rewindFailed bool // rewinding the former log's state has failed; do not retry
 
@@ -65,9 +66,9 @@ type step struct {
 	pieces []merkle.TileSegment
 }
 
-// extend stores and validates the next leaves. With them, the log must have the size and root in p, which the caller has proved
-// to be a prefix of the target. The policies are the registry's policy entries, which set parameters of the rules. If the leaves
-// seem to break a rule, the error is errSuspected.
+// extend stores and validates the next leaves. After they are appended, the log must have the size and root in p. The caller must
+// have proved that p is a prefix of the target. The policies are the registry's policy entries, which set parameters of the
+// rules. If the leaves seem to break a rule, the error is errSuspected.
 func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, _ := m.log.Append(leaves...)
 	if log.Root() != p.Root {
@@ -95,8 +96,8 @@ func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefi
 }
 
 // validate checks the next stored leaves against all rules, and records them as audited. The leaves lie within p, a prefix of the
-// target. The first violation raises a suspicion (errSuspected). A violation while a suspicion is pending confirms it, and is
-// returned as an *audit.MisbehaviourError.
+// target. The first violation raises a suspicion (errSuspected). If a suspicion is already pending, a violation confirms it, and
+// validate returns an *audit.MisbehaviourError.
 func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	s, err := m.replay(leaves, true)
 	if err == nil && s.log.Size() == m.target.Size {
@@ -126,8 +127,8 @@ func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	return nil
 }
 
-// replay applies leaves to an uncommitted update of the state. If checkRoots is false, it does not verify the map roots in seals,
-// which is most of the work.
+// replay applies leaves to an uncommitted update of the state. If checkRoots is false, it skips the most expensive step,
+// verifying the map roots in seals.
 func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
 	var subjects []merkle.Key
 	for _, leaf := range leaves {

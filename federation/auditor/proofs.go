@@ -16,8 +16,8 @@ import (
 // the hashes of consecutive leaves, and each hash of a higher level covers one full tile of the level below.
 const tileWidth = 256
 
-// Tile implements merkle.Tiles from the local copy. So the auditor can prove a fork even if the registry has dropped the
-// branch that was audited.
+// Tile implements merkle.Tiles. It reads from the local copy, so that the auditor can prove a fork even if the registry has
+// dropped the audited branch.
 func (m *mirror) Tile(t merkle.Tile) (hashes []byte, err error) {
 	if t.Level > 0 {
 		return m.state.Tile(t)

@@ -31,8 +31,8 @@ import (
 var seeds = flag.Int("seeds", 6, "how many histories TestAuditorAgreesWithSimpleReplayDespiteFaults tries")
 
 // The on-disk auditor and the in-memory audit.Replay process the same logs. The auditor also suffers crashes, restores, a full
-// disk and corrupt rows. It must approve every honest checkpoint, whose map roots come from an independent InMemoryMap. Each history
-// ends in misbehaviour, which both must report with the same message.
+// disk and corrupt rows. It must approve every honest checkpoint. The checkpoints' map roots come from an independent
+// InMemoryMap. Each history ends in misbehaviour, which the auditor and audit.Replay must report with the same message.
 func TestAuditorAgreesWithSimpleReplayDespiteFaults(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
@@ -155,8 +155,8 @@ func (h *history) expectFinding() {
 	}
 }
 
-// crash simulates a crash. It runs an audit and a shutdown, and then restarts the auditor on a copy of its files taken just
-// before a random write.
+// crash simulates a crash. It runs an audit and a shutdown, and copies the auditor's files just before a random write. It then
+// restarts the auditor on that copy.
 func (h *history) crash() {
 	data := h.config.Data
 	var images []string

@@ -1,10 +1,11 @@
 package auditor
 
-// This file starts the audit of a restored registry. The registry's new log begins with the leaves in its backup, which the
-// auditor has already validated in the former log. So the auditor copies the former log's state and "rewinds" it, by undoing the
-// leaves that the restore lost.
+// This file starts the audit of a restored registry. The registry's new log begins with the leaves in its backup. The auditor has
+// already validated those leaves in the former log. To avoid validating them again, it copies the former log's state, and
+// "rewinds" the copy by undoing the leaves that the restore lost.
 //
-// Until the last step, the copied state is ahead of the audited leaves, so load discards it if the rewind is interrupted.
+// Until the last step, the copied state is ahead of the audited leaves. If the rewind is interrupted, mirror.load therefore
+// discards the copy.
 
 import (
 	"context"
@@ -27,8 +28,8 @@ var errNoRewind = errors.New("the former log's state cannot be used")
 // errFormerUnreadable means that an OS error prevented reading the former log's files, which may be intact.
 var errFormerUnreadable = errors.New("cannot read the former log")
 
-// rewindFormer initialises m, which has no audited leaves yet, with the leaves and state of the prefix that its log shares with
-// the former log.
+// rewindFormer initialises m, which has no audited leaves yet. It gives m the leaves and the state for the prefix that the new
+// log shares with the former log.
 func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	if m.former.size < tileWidth || m.rewindFailed {
 		return nil
@@ -95,7 +96,7 @@ func (a *Auditor) copyFormerState(m *mirror) error {
 		return errFormerFile(err)
 	}
 	former := auditstore.New(a.fs, dir, a.config.Budget)
-	defer former.Close() // it is only read, so the error does not matter
+	defer former.Close() // the store is only read, so an error from Close does not matter
 	switch err := former.Open(); {
 	case errors.Is(err, auditstore.ErrDamaged): // the only error that abandons the rewind
 		return err

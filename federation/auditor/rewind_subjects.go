@@ -22,9 +22,9 @@ const passShare = 32
 
 var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need several passes in a test
 
-// removeLost rewinds the state to the shared prefix, which the last argument describes. Each subject that a lost leaf has touched
-// is recomputed from the shared leaves. If there are many such subjects, they are partitioned, and each partition takes one pass
-// over the leaves.
+// removeLost rewinds the state to the shared prefix, which the "log" argument describes. It finds the subjects of the lost
+// leaves, and recomputes them from the shared leaves. If there are many such subjects, it splits them into groups, and makes one
+// pass over the leaves for each group.
 func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
 	former := m.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// After a restore, the auditor finishes rewinding its state and closes the former log, even if the request that triggered the
-// rewind is cancelled. In this test, the restore loses some new passports and a change to an old one.
+// After a restore, the auditor must finish rewinding its state, and close the former log. It must do so even if the request that
+// triggered the rewind is cancelled. In this test, the restore loses some new passports and a change to an old passport.
 func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -16,12 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file fetches the leaves of a registry's transparency log from the registry's nodes, and passes them to the
-// auditor's mirror, which validates them. The nodes are not trusted: every batch of leaves must match a
-// checkpoint, the size and root hash that the registry has signed. The mirror's target is the largest such checkpoint.
+// This file fetches the leaves of a registry's transparency log from the registry's nodes, and passes them to the auditor's
+// mirror for validation. The nodes are not trusted, so every batch of leaves must match a checkpoint. A checkpoint is a size and
+// root hash that the registry has signed. The mirror's target is the largest such checkpoint.
 
 // catchUp extends the local copy m to the checkpoint c. It tries the registry's nodes in turn, until one serves the log. The
-// rewind after a restore uses the context named long, and all other work uses ctx.
+// rewind after a restore uses the "long" context, and all other work uses ctx.
 func (a *Auditor) catchUp(ctx, long context.Context, m *mirror, c proof.Checkpoint) error {
 	return a.fromAnyNode(ctx, func(s source) error {
 		if err := s.adopt(ctx, m, c); err != nil {
@@ -76,8 +76,8 @@ func (s source) adopt(ctx context.Context, m *mirror, c proof.Checkpoint) error 
 
 // compare returns an *audit.MisbehaviourError if c and the target contradict each other.
 func (s source) compare(ctx context.Context, m *mirror, c proof.Checkpoint) error {
-	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
-	// tree, use it: a node that has forked may not serve it any more.
+	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. Use the local copy if it holds that
+	// tree, because a node that has forked may no longer serve the tree.
 	if max(c.Size, m.target.Size) == m.log.Size() {
 		return m.compareLocally(c)
 	}
@@ -129,9 +129,9 @@ func errNotServed(err error) error {
 		err)
 }
 
-// policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the hash of
-// a policy, so the content must be fetched separately. The result is nil if all versions are already known, and the given batch
-// adds none. It is also nil if the request fails, and the next batch then tries again.
+// policies fetches all versions of the registry's policy. Some rules depend on the policy's settings, and a leaf holds only the
+// policy's hash. The result is nil if all versions are already known and the batch adds none. It is also nil if the request
+// fails. The next batch then tries again.
 func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []proof.Entry {
 	_, complete := m.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
@@ -140,8 +140,9 @@ func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []
 	}
 
 	country, _ := proof.SplitOrigin(m.target.Origin)
-	// The policy sets how long the recovery of a passport must wait. Without the policy, the replay assumes a shorter wait,
-	// and so checks less strictly. The sender of a checkpoint could cancel ctx by disconnecting, so cancellation is ignored.
+	// The policy sets how long the recovery of a passport must wait. Without the policy, the replay assumes a shorter wait, and
+	// so checks less strictly. Ignore the cancellation of ctx, because the sender of a checkpoint could otherwise weaken the
+	// check by disconnecting.
 	b, err := s.node.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)
 	if err != nil || b.Policy == nil {
 		return nil

@@ -1,8 +1,8 @@
 package auditor
 
-// This file checks and repairs the newest stored leaves (the tail) before they are used. The state holds no tile hashes for them.
-// Without a comparison with the registry's copy, damage in the tail would look like a damaged state, and rebuilding the state
-// takes days for a large log.
+// This file checks and repairs the newest stored leaves (the tail) before they are used. The state holds no tile hashes for these
+// leaves, so damage in the tail looks like a damaged state. Comparing the tail with the registry's copy tells the two apart. That
+// avoids rebuilding the state, which takes days for a large log.
 
 import (
 	"context"
@@ -23,8 +23,9 @@ const maxTailLeaves = 4 * batchLeaves
 var errBadTail = cause.FileDamaged.Attach(
 	errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
 
-// tail returns the range of leaves that checkTail verifies. It starts at the state's last tile. It ends at the last audited leaf,
-// or at the state's head if the state is more than maxTailLeaves behind, which is too much to read at each startup.
+// tail returns the range of leaves that checkTail verifies. The range starts at the state's last tile, and normally ends at the
+// last audited leaf. If the state is more than maxTailLeaves behind, that would be too much to read at each startup. The range
+// then ends at the state's head.
 func (m *mirror) tail() (first int64, end proof.Prefix) {
 	head := m.state.Head()
 	first = (head.Size - 1) / tileWidth * tileWidth
@@ -35,8 +36,8 @@ func (m *mirror) tail() (first int64, end proof.Prefix) {
 }
 
 // checkTail returns errBadTail if the newest leaves need repair. It skips the check if the state is empty, because a rebuild then
-// costs nothing. It also skips it while a suspicion is pending, because a suspicion must be confirmed without the registry's
-// help.
+// costs nothing. It also skips the check while a suspicion is pending, because a suspicion must be confirmed without the
+// registry's help.
 func (m *mirror) checkTail() error {
 	if m.state.Head().Size == 0 || m.suspicion != nil {
 		return nil

@@ -26,7 +26,7 @@ func (f *fixture) expectRepair(v rogue.Snapshot, log *bytes.Buffer, intact []byt
 
 func TestDamagedNewestLeafIsFetchedAgain(t *testing.T) {
 	t.Parallel()
-	const fixtureLeaves = 7 // with the seal
+	const fixtureLeaves = 7 // including the seal
 	for _, c := range []struct {
 		name   string
 		size   int
@@ -100,8 +100,8 @@ func TestLeafRepairRejectsForgedNewestLeaves(t *testing.T) {
 	f.expectRepair(v, log, intact)
 }
 
-// The state is replaced by that of another registry, so its checksums are valid. The registry's proofs show that the state is
-// wrong, rather than the leaves.
+// The test replaces the state with another registry's state, which has valid checksums. The registry's proofs show that the state
+// is wrong, and that the leaves are not.
 func TestStateFromAnotherRegistryIsRebuilt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

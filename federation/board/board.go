@@ -147,6 +147,6 @@ func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, s
 // fileOf encodes m as the file with this name.
 func fileOf[T metadata.Roles](name string, m *metadata.Metadata[T]) federation.File {
 	const indented = true
-	text, _ := m.ToBytes(indented) // cannot fail: canonical has encoded the same value
+	text, _ := m.ToBytes(indented) // cannot fail: the canonical function has encoded the same value
 	return federation.File{Name: name, Text: text}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Changes describes everything that the proposal would change in the root zone, for the members of the board to review before
-// they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds.
-// currentZone is nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
+// Changes describes everything that the proposal would change in the root zone. The members of the board review this text before
+// they sign. After a header, each removed setting has a line with "-", and each added setting has a line with "+". currentZone is
+// nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
 func (p *Proposal) Changes(currentZone *federation.Zone) []string {
 	var before, after textLines
 	if p.Board != nil {

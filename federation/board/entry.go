@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file merges a CountryChangeRequest, an operator's proposed entry, into the country's published entry in the zone. The
-// operator's commands cannot read the zone, so the proposed entry is incomplete. It may also be outdated, if the board has
-// published other changes since it was created.
+// This file merges an operator's proposed entry (a CountryChangeRequest) into the country's published entry in the zone. The
+// proposed entry is incomplete, because the operator's commands cannot read the zone. It may also be outdated, if the board has
+// published other changes in the meantime.
 
 // CountryChangeRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps
 // its published value. The request's keys are added to the published keys. A published key is retired only if DropKeys lists it,
@@ -38,9 +38,9 @@ type CountryChangeRequest struct {
 	UnverifiedKeys []jws.Multikey `json:"unverifiedKeys,omitempty"`
 }
 
-// MergeIntoPublished applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for
-// the board. The versions come from ReadPublishedVersions. Merge fails with the kind Invalid if the entry would revive a retired
-// key or log, or undo a later decision of the board.
+// MergeIntoPublished applies the entry to the published country. It returns the merged country, which the caller passes to
+// SetCountry. It also returns notes for the board. The versions come from ReadPublishedVersions. MergeIntoPublished fails with
+// the kind Invalid if the entry would revive a retired key or log, or undo a later decision of the board.
 func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
@@ -71,9 +71,9 @@ func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (m
 	return merged, e.notes(merged, kept), nil
 }
 
-// OverwritePublished replaces the published country, which may be nil, with the entry, and returns the result. Unlike in
-// MergeIntoPublished, omitted fields do not keep their published values, except for the required ones: Operator, Contact and
-// Accreditation.
+// OverwritePublished replaces the published country, which may be nil, with the entry, and returns the result. Unlike
+// MergeIntoPublished, it discards the published value of an omitted field. The exceptions are the required fields: Operator,
+// Contact and Accreditation.
 func (e CountryChangeRequest) OverwritePublished(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
@@ -88,8 +88,8 @@ func (e CountryChangeRequest) OverwritePublished(published *federation.Country) 
 	return c
 }
 
-// takesOver reports whether the entry hands the country to a new operator: one of its logs names a Successor that the published
-// zone does not list for that log.
+// takesOver reports whether the entry hands the country to a new operator. That is the case if one of the entry's logs has a
+// Successor key that the published zone does not list for that log.
 func (e CountryChangeRequest) takesOver(published *federation.Country) bool {
 	return slices.ContainsFunc(e.Logs, func(l federation.Log) bool {
 		isPublished := func(old federation.Log) bool { return old.Key == l.Key && old.Successor == l.Successor }
@@ -156,10 +156,12 @@ func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federatio
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.DropKeys, l.Key) })
 }
 
-// supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. They do if the old key is not among
-// them, and the zone listed it before any of the policy's keys for the same log. A key that the zone listed later is kept,
-// because it is the next key of a rotation. DropKeys alone can miss an old key: an earlier policy may have named no checkpoint
-// keys, and so allowed them all.
+// supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. Two conditions must hold. The old key
+// is not in PolicyLogKeys, and the zone listed it before any of the policy's keys for the same log. A key that the zone listed
+// later is kept, because it is the next key of a rotation.
+//
+// This check is needed because DropKeys can miss an old key. An earlier policy may have allowed all checkpoint keys by naming
+// none.
 func (e CountryChangeRequest) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {
@@ -184,8 +186,8 @@ func (e CountryChangeRequest) mergeAccreditation(published *federation.Country) 
 	return slices.DeleteFunc(keys, func(key jws.Multikey) bool { return slices.Contains(e.DropKeys, string(key)) })
 }
 
-// checkRevivedKeys rejects an entry with an accreditation key that the board has removed, that is, a key which only earlier
-// versions of the zone list.
+// checkRevivedKeys rejects an entry that contains a removed accreditation key. A key counts as removed if only earlier versions
+// of the zone list it.
 func (e CountryChangeRequest) checkRevivedKeys(versions []PublishedVersion) error {
 	published := versions[0].Countries.Find(e.Code)
 	for _, key := range e.Accreditation {
@@ -231,8 +233,8 @@ func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 	return [...]string{c.Operator, c.Contact, strings.Join(c.Endpoints, " "), fmt.Sprint(c.Cosigner), fmt.Sprint(c.WitnessedBy)}
 }
 
-// unlistedKeys returns the log and accreditation keys that the merged country has but the entry omits. It skips either kind of
-// key if the entry lists none of that kind. It also skips accreditation keys if the policy is unverified.
+// unlistedKeys returns the log keys and accreditation keys that the merged country has but the entry omits. If the entry lists no
+// key of one kind, that kind is skipped. Accreditation keys are also skipped if the policy is unverified.
 func (e CountryChangeRequest) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {

@@ -79,8 +79,8 @@ func NewCountryRequestBuilder(env CountryRequestDependencies, entry *federation.
 	return &CountryRequestBuilder{env: env, dir: nodeConfigDir, voter: voter}, nil
 }
 
-// warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen if one of them is a
-// removed node, whose outdated configuration still lists it as a voter.
+// warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen if a removed node's
+// outdated configuration still lists the node as a voter.
 func warnOfOtherCheckpointKeys(env CountryRequestDependencies, voter NodeConfig, nodes []NodeConfig) {
 	for _, n := range nodes {
 		if !n.ListedAsVoter || n.CheckpointKey == voter.CheckpointKey {

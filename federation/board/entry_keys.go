@@ -109,16 +109,16 @@ func addSuccessorKeys(ctx context.Context, env CountryRequestDependencies, entry
 		return timeline, nil
 	}
 
-	// Do not name the key as a successor again. That would let the key replace the policy even after being withdrawn.
+	// Do not name the key as a successor again. The key could then replace the policy even after it is withdrawn.
 	env.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
 		"name the previous operator's keys with --drop-key", key)
 	err = addPolicyKeys(ctx, env, entry, root, timeline, answers)
 	return timeline, err
 }
 
-// hasTakenOver reports whether this operator has already taken over: its host is in an earlier log's origin, or it has signed a
-// policy. Finding the operator's key in the policy is not enough, because the previous operator may have listed that key as a
-// spare.
+// hasTakenOver reports whether this operator has already taken over. The evidence is either the operator's host in an earlier
+// log's origin, or a policy that the operator has signed. Finding the operator's key in the policy is not enough, because the
+// previous operator may have listed that key as a spare.
 func hasTakenOver(ctx context.Context, env CountryRequestDependencies, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }

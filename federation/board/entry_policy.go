@@ -26,11 +26,12 @@ type acceptedPolicy struct {
 // policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	first   *registry.Policy // nil after a takeover, when the chain starts at the first policy signed by one of the operator's keys
+	first   *registry.Policy // nil after a takeover; the chain then starts at the first policy that the operator signed
 	own     []jws.Multikey   // the keys in the cluster's directory
 }
 
-// chain returns the start of the chain: the first policy, which is trusted without verification, or nil after a takeover.
+// chain returns the start of the chain. That is the first policy, which is trusted without verification. After a takeover, the
+// result is nil.
 func (r policyRoot) chain() []acceptedPolicy {
 	if r.first == nil {
 		return nil
@@ -146,9 +147,9 @@ func checkClaims(env CountryRequestDependencies, chain []acceptedPolicy, timelin
 	return isCurrent
 }
 
-// warnOfUnknownKeys warns about each key in the newest policy that is not in the operator's files, because an attacker may have
-// added it using a stolen key. The entry keeps such keys, because resolvers reject a country whose entry lacks a key of its
-// policy.
+// warnOfUnknownKeys warns about each key that is in the newest policy but not in the operator's files. An attacker may have added
+// such a key by using a stolen one. The entry keeps these keys anyway, because resolvers reject a country if its entry lacks one
+// of the policy's keys.
 func warnOfUnknownKeys(env CountryRequestDependencies, root policyRoot, chain []acceptedPolicy) {
 	known := root.own
 	if root.first != nil {

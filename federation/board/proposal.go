@@ -1,11 +1,11 @@
 // Package board writes the root zone, the signed list of all countries' registries. The board is the group of people whose keys
-// sign the zone. One of them creates a [Proposal], the members sign it on offline machines, and it is published once enough have
-// signed. Between proposals, an online key regularly signs that the zone is still current ([RenewTimestamp]).
+// sign the zone. One member creates a [Proposal], and the members sign it on offline machines. The proposal is published once
+// enough members have signed. Between proposals, an online key regularly signs that the zone is still current ([RenewTimestamp]).
 //
-// The zone is a repository of The Update Framework (TUF). The board signs two of its files: the root, which lists the board's
-// keys, and the targets, which hold the hash of the list of countries. A proposal contains neither file, only the data from which
-// each signer rebuilds them. So everything that a member signs is shown by [Proposal.Changes]. Start reading at Proposal;
-// publish.go writes the files.
+// The zone is a repository of The Update Framework (TUF). The board signs two of its files. The root lists the board's keys, and
+// the targets file holds the hash of the list of countries. A proposal contains neither file, only the data from which each
+// signer rebuilds them. [Proposal.Changes] shows that data, and so covers everything that a member signs. Start reading at
+// Proposal. publish.go writes the files.
 package board
 
 import (
@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, currentZone is
-// the zone that it changes, or nil for the first proposal.
+// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, currentZone is the
+// zone that the proposal changes, or nil for the first proposal.
 type Proposal struct {
 	Version   int64                `json:"version"`        // version of the targets file
 	Expires   time.Time            `json:"expires"`        // expiry of the files that the board signs
@@ -67,7 +67,7 @@ const MaxProposalSize = 2 * federation.MaxCountries
 // ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
 func ParseProposal(text []byte) (*Proposal, error) {
 	var parts struct {
-		Countries jsontext.Value `json:"countries"` // its format version also applies to the whole proposal
+		Countries jsontext.Value `json:"countries"` // the format version of Countries also applies to the whole proposal
 	}
 	_ = json.Unmarshal(text, &parts) // the strict decoding below reports any error
 	if err := formatversion.CheckJSON("the proposal", parts.Countries, 1); err != nil {
@@ -89,13 +89,13 @@ func encode(v any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored: an existing country keeps its own,
-// and a new one becomes active, with the time, reason and decision of the given Period.
+// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored. An existing country keeps its status
+// and history. A new country becomes active, with the time, reason and decision of the given Period.
 //
-// c.Logs are the signing keys of the country's transparency log. Each new key is recorded with the Period's Decision, the
-// reference to the board's decision. Existing keys that c does not list stay in the entry, marked as ended.
+// c.Logs are the signing keys of the country's transparency log. Each new key records the Period's Decision, which refers to the
+// board's decision. Existing keys that c does not list stay in the entry, marked as ended.
 //
-// If c has no accreditation keys, an existing country keeps its own.
+// If c has no accreditation keys, an existing country keeps the ones that it has.
 func (p *Proposal) SetCountry(c federation.Country, decision federation.Period) {
 	all := &p.Countries.Countries
 	decision.Status = federation.Active
@@ -112,8 +112,8 @@ func (p *Proposal) SetCountry(c federation.Country, decision federation.Period) 
 		c.Accreditation = old.Accreditation
 	}
 
-	// A key that is already listed keeps its original Decision, unless it gains a new Successor. That hands the country to
-	// another operator, and so needs a new decision.
+	// A key that is already listed keeps its original Decision, unless it gains a new Successor. A new Successor hands the
+	// country to another operator, which needs a new decision.
 	for i, l := range c.Logs {
 		c.Logs[i].Decision = decision.Decision
 		j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key })
@@ -161,7 +161,8 @@ func (p *Proposal) Check(currentZone *federation.Zone, now time.Time) error {
 	}
 
 	for _, c := range p.Countries.Countries {
-		// Status periods must be in time order, so one that starts in the future would block status changes until then.
+		// Status periods must be in time order. A period that starts in the future would block all status changes until its
+		// start.
 		if c.Status.Since.After(now.Add(clockSlack)) {
 			return invalid("the status of country %.8q begins at %s: it must not be in the future",
 				c.Code, c.Status.Since.Format(time.RFC3339))

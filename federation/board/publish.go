@@ -97,9 +97,9 @@ func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time)
 	return d.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
-// keepPublished prevents changes to files that an interrupted Publish has already written to d, because clients may have fetched
-// them. If such a file has the same signed content as the new one, keepPublished puts the old text into the given slice, even if
-// other members signed it. If the content differs, the error's kind is Conflict.
+// keepPublished protects the files that an interrupted Publish has already written to d, because clients may have fetched them.
+// If such a file has the same signed content as the new file, keepPublished puts the old text into the "files" slice. It does so
+// even if different members signed the two. If the content differs, the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)
@@ -129,8 +129,8 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
-	// Clients reject a version below the last one, so choose a higher one. But ignore the last version if a wrong clock has put
-	// it far in the future: clients have rejected it, and would reject any higher version too.
+	// Clients reject a version below the last one, so choose a higher one. The exception is a last version that a wrong clock has
+	// put far in the future. Clients have rejected that version, and would reject any higher version too.
 	if base != nil && base.Timestamp().Version < now.Add(clockSlack).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
@@ -172,9 +172,9 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 
 // RenewTimestamp keeps the zone in d fresh by signing a new snapshot and timestamp. It cannot change the zone's content.
 //
-// The follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version, so if d
-// was restored from an old backup, RenewTimestamp refuses to sign the outdated files as current. The error's kind is Unverifiable
-// in that case, and Forbidden for a wrong online key.
+// The follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version. If d was
+// restored from an old backup, the copy reveals the rollback, and RenewTimestamp refuses to sign the outdated files. The error's
+// kind is Unverifiable in that case, and Forbidden for a wrong online key.
 func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, onlineKey jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// RecommendedAuditorQuorum returns the recommended quorum for a zone with auditorCount auditors: a majority, so that compromising
-// one auditor is not enough to forge a proof. It returns 0 for fewer than three auditors, where a majority could not tolerate
-// losing one.
+// RecommendedAuditorQuorum returns the recommended quorum for a zone with auditorCount auditors. It recommends a majority, so
+// that compromising one auditor is not enough to forge a proof. It returns 0 for fewer than three auditors, because a majority
+// would then need every auditor.
 func RecommendedAuditorQuorum(auditorCount int) int {
 	if auditorCount < 3 {
 		return 0

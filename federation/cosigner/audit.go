@@ -83,7 +83,7 @@ type AuditRunner struct {
 
 	useTrust func(*proof.Trust) error // applies a reloaded trust file; nil under a root zone
 
-	// The fields below are used only by the goroutine that runs follow.
+	// The fields below are used only by the goroutine that runs AuditRunner.follow.
 	compared string              // origin of the last log that reportLoss has checked
 	loss     auditor.LostEntries // entries lost in the restore that began that log
 }

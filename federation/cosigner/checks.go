@@ -73,8 +73,8 @@ func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
 	r.audits[country] = a
 }
 
-// lastAudits returns the most recent audit result for each country. While a suspicion is being confirmed, which can take hours,
-// the result has the cause "suspicion".
+// lastAudits returns the most recent audit result for each country. While a suspicion is being confirmed, the result has the
+// cause "suspicion". Confirming can take hours.
 func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	r.mu.Lock()
 	defer r.mu.Unlock()

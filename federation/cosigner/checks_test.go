@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// An audit that fails because of the registry or its log is only a warning. An error in the auditor's own files makes it unready.
+// An audit that fails because of the registry or its log causes only a warning. An error in the auditor's own files makes the
+// auditor unready.
 func TestAuditorIsUnreadyOnlyForLocalFileErrors(t *testing.T) {
 	for _, c := range []struct {
 		failure  error
@@ -88,7 +89,8 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 	}
 }
 
-// A rebuild can take hours, during which no audit finishes. So /readyz and the metrics must reflect Progress.Activity.
+// A rebuild can take hours, and no audit finishes meanwhile. To show the rebuild, /readyz and the metrics must reflect
+// Progress.Activity.
 func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
 	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true

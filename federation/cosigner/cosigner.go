@@ -1,5 +1,6 @@
-// Package cosigner runs a witness or an auditor as a server. It takes the list of logs from a trust file or the root zone, passes
-// it to the packages witness and auditor, and keeps it up to date. It also adds metrics and the checks for /readyz.
+// Package cosigner runs a witness or an auditor as a server. It takes the list of logs from a trust file or the root zone, and
+// keeps the list up to date. It passes the list to package witness and package auditor. It also adds metrics and the checks for
+// /readyz.
 //
 // Start at [OpenWitness]. audit.go audits a single registry, and countries.go follows the root zone.
 package cosigner

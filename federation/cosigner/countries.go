@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// assignment is a function that returns the logs to cosign under the current zone, in the format of proof.ParseLogs. It is given
-// the cosigner's public key. Any goroutines that it starts must run in the WaitGroup, and stop when ctx is done.
+// An assignment returns the logs to cosign under the current zone, in the format of proof.ParseLogs. Its key argument is the
+// cosigner's public key. Any goroutines that it starts must run in the WaitGroup, and stop when ctx is done.
 type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
 
 // witnessed is the assignment for a country's witness: the logs of the countries that it witnesses.
@@ -37,7 +37,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
-		a, _ := all.Load(country) // the assignment has stored every country whose logs it returned
+		a, _ := all.Load(country) // the assignment function stores a runner for each country that it returns
 		return a.(*AuditRunner).auditor.AuditCheckpoint(ctx, signed)
 	}
 
@@ -61,7 +61,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 				running.(*AuditRunner).auditor.SetRegistry(trust, nodes)
 			} else {
 				p.watched.watch(c.Code, a.auditor.Progress)
-				work.Go(func() { _ = a.follow(ctx) }) // follow reports its own errors
+				work.Go(func() { _ = a.follow(ctx) }) // a.follow reports its own errors
 				work.Go(func() { a.reportRegularly(ctx) })
 			}
 			logs = append(logs, c.LogLines()...)

@@ -40,8 +40,8 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	d := newDialer()
 	allowed := errors.New("allowed; the test sends nothing")
 
-	// Abort every dial before it connects. The error is the guard's if it refuses the address, and otherwise the sentinel error
-	// named allowed.
+	// Abort every dial before it connects. If the guard refuses the address, return the guard's error. Otherwise return the
+	// sentinel error "allowed".
 	guard := d.Control
 	d.Timeout = time.Minute
 

@@ -48,8 +48,8 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 
 // dialThrough connects to address through the proxy.
 //
-// It resolves the host name itself, checks the IP address, and gives the proxy only that address. A proxy that resolved the name
-// could get a different answer, and connect to its own private network. With byName, the user has accepted that the proxy is
+// It resolves the host name itself, checks the IP address, and gives the proxy only that address. If the proxy resolved the name,
+// it could get a different answer, and connect to its own private network. With byName, the user has accepted that the proxy is
 // responsible for this check.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	done := outbound.SetTimeoutCause(ctx, outbound.ErrProxyTimeout)

@@ -38,8 +38,7 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 }
 
 // The transport uses a proxy only if route.proxied is set. It resolves the name itself, and asks the proxy only for a public
-// address. In each case, the address field is what example.com resolves to, and wantConnect is the target of CONNECT, or "" for
-// none.
+// address. In each test case, example.com resolves to the "address" field. wantConnect is the target of CONNECT, or "" for none.
 func TestProxyIsAskedOnlyForPublicAddresses(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())

@@ -36,7 +36,7 @@ type Env struct {
 	Key  jws.Signer     // the online key
 	Once bool           // sign once and exit, without querying any registry
 
-	DirectTransport, GuardedTransport http.RoundTripper // for test and production zones' endpoints; unused with Once
+	DirectTransport, GuardedTransport http.RoundTripper // for the endpoints of a test zone and a production zone; unused with Once
 
 	Now     func() time.Time
 	Log     *slog.Logger
@@ -87,7 +87,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 			k.askEndpoints(ctx)
 		}
 		if k.due(ctx) && ctx.Err() == nil {
-			_ = k.sign(ctx) // sign logs the error, and the next tick retries
+			_ = k.sign(ctx) // k.sign logs the error, and the next tick retries
 		}
 	}
 	return &server.Parts{Public: k.handler(), Checks: k.checks,
@@ -99,11 +99,12 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		}}, nil
 }
 
-// askEndpoints queries the registries for a zone that is newer than the one in Dir. The next call to sign installs it.
+// askEndpoints queries the registries for a zone that is newer than the one in Dir. The next call to keeper.sign installs that
+// zone.
 func (k *keeper) askEndpoints(ctx context.Context) {
 	k.asked = k.Now()
 	own, err := board.OpenPublishedZone(k.Dir, k.Root)
-	if err != nil { // sign reports this error
+	if err != nil { // k.sign reports this error
 		return
 	}
 

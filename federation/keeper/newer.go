@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A keeper that is rebuilt from an old copy of its directory lacks the board's later changes, so clients would reject the files
-// that it signs. It cannot detect the rollback itself, because its private copy of the zone is lost too. Every registry node
-// serves its own copy of the zone, so the keeper fetches a newer zone from the nodes.
+// If a keeper is rebuilt from an old copy of its directory, it lacks the board's later changes. Clients would reject the files
+// that it signs. The keeper cannot detect the rollback itself, because its private copy of the zone is lost too. It therefore
+// fetches a newer zone from the registry nodes, each of which serves its own copy.
 
 // maxEndpointsAsked limits how many endpoints are queried at a time. Nearly all nodes have the newest zone, so a small random
 // sample is enough.
@@ -43,9 +43,9 @@ func (z *servedZone) Open(ctx context.Context, name string) (io.ReadCloser, erro
 	return io.NopCloser(bytes.NewReader(text)), nil
 }
 
-// findNewerZone queries a few of the endpoints in the keeper's own zone, and verifies their zones against the pinned root. It
-// returns the newest of these, or nil if none is newer than the keeper's. It fails if endpoints were queried and none served a
-// valid zone.
+// findNewerZone queries a few of the endpoints listed in the keeper's own zone, and verifies the zones that they serve against
+// the pinned root. It returns the newest zone, or nil if none is newer than the keeper's. It fails if endpoints were queried and
+// none served a valid zone.
 func findNewerZone(ctx context.Context, root []byte, own *federation.Zone, transport http.RoundTripper) (newest *servedZone, _ error) {
 	var urls []string
 	for _, c := range own.Countries.Countries {

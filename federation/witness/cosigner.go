@@ -69,8 +69,8 @@ func (c *Cosigner) Cosign(signedCheckpoint string, now time.Time) (string, error
 }
 
 // checkKeyNotReused returns an error if the trust file lists c's key under another name. A cosignature does not cover the key's
-// name, so anybody can relabel it. If a witness and an auditor shared a key, the witness's cosignature could be presented as the
-// auditor's, which vouches for more.
+// name, so anybody can relabel the cosignature. If a witness and an auditor shared a key, the witness's cosignature could pass
+// for the auditor's. An auditor's cosignature vouches for more.
 func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	var keys []string
 	for _, log := range trust.Logs() {

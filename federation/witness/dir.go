@@ -32,9 +32,9 @@ func (d LogDir) FindEvidence(claim audit.Claim) (path string, exists bool) {
 	return path, err == nil
 }
 
-// SaveEvidence durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
-// first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. SaveEvidence is safe for
-// concurrent use.
+// SaveEvidence durably writes an evidence file. The file holds e, followed by the log's leaves if they are needed to check the
+// claim. Only the first evidence for each claim is kept, so a dishonest log can neither replace the evidence nor fill the disk.
+// SaveEvidence is safe for concurrent use.
 func (d LogDir) SaveEvidence(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
 	path, kept := d.FindEvidence(e.Claim)
 	if kept {

@@ -1,7 +1,7 @@
-// Package witness implements a witness of transparency logs (C2SP tlog-witness). A log signs checkpoints: its
-// origin (name), size and root hash. A witness cosigns a checkpoint only if it extends the last one that the witness has
-// cosigned, which attests that the log is append-only. It works for any log with C2SP checkpoints, and never sees the log's
-// entries. An auditor is a witness that also checks the entries, in [Config.Approve].
+// Package witness implements a witness of transparency logs (C2SP tlog-witness). A log signs checkpoints, which state its origin
+// (name), size and root hash. A witness cosigns a checkpoint only if it extends the last cosigned checkpoint. The cosignature
+// attests that the log is append-only. A witness works for any log with C2SP checkpoints, and never sees the log's entries. An
+// auditor is a witness that also checks the entries, in [Config.Approve].
 //
 // Each log has a directory, named by the SHA-256 of its origin:
 //
@@ -9,8 +9,9 @@
 //	fork.evidence   two checkpoints that contradict each other, for package audit
 //	unproved        the last checkpoint submitted with an invalid proof, and the checkpoint that it claimed to extend
 //
-// A witness that loses these files cosigns any history that it is shown next, and an older copy can let it cosign a fork too.
-// Instead of restoring one, start again with a new key. Start reading at Witness.AddCheckpoint; http.go has the HTTP API.
+// A witness that loses these files cosigns any history that it is shown next. Restoring an older copy of the files can also make
+// it cosign a fork. Do not restore a copy, but start again with a new key. Start reading at Witness.AddCheckpoint. http.go has
+// the HTTP API.
 package witness
 
 import (
@@ -68,8 +69,8 @@ type logSet struct {
 type logState struct {
 	dir LogDir
 
-	// mu is held from the comparison with the last checkpoint until the next one is on disk. Otherwise two conflicting
-	// checkpoints could both be accepted as its successor.
+	// mu is held from the comparison with the last checkpoint until the next checkpoint is on disk. Without the lock, two
+	// conflicting checkpoints could both be accepted as the successor.
 	mu   sync.Mutex
 	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
 
@@ -208,7 +209,7 @@ func (w *Witness) AddCheckpoint(ctx context.Context, request wire.AddCheckpoint)
 }
 
 // checkConsistency checks that c extends the last checkpoint. It runs the checks of C2SP tlog-witness, in that specification's
-// order. a.Old is the size that the log believes the last checkpoint to have, and a.ConsistencyProof leads from that size to c.
+// order. a.Old is the size of the last checkpoint, according to the log. a.ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:

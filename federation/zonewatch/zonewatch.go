@@ -107,7 +107,7 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 // "role".
 func Metrics(f *federation.Follower) metric.CollectorFunc {
 	return func(s metric.SampleWriter) {
-		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // no zone counts as expired
+		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // a missing zone counts as expired
 		if zone := f.Zone(); zone != nil {
 			roles = zone.Roles[:]
 		}

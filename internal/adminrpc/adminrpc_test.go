@@ -87,8 +87,7 @@ func TestRequestIsRetriedOnlyIfItHadNoEffect(t *testing.T) {
 	}
 }
 
-// Each error is sent in both forms: as a problem document, and as plain text, which the listener uses when it enforces its own
-// limits.
+// Each error is sent both as a problem document and as plain text. The listener uses plain text when it enforces its own limits.
 func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 	for _, c := range []struct {
 		err         error

@@ -61,7 +61,7 @@ func sourceOf(content []byte, condition BackupHealth, failure error) BackupSourc
 	})
 }
 
-// sourceWith returns a fake server that announces result in advance, except for its Condition, as a gate does.
+// sourceWith returns a fake server. Like a gate, the server announces the result in advance, except for the Condition field.
 func sourceWith(result Result, copyTo func(io.Writer) error) BackupSource {
 	stream := BackupStream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
 	stream.Expected.Condition = Good
@@ -217,8 +217,8 @@ func TestRetentionKeepsNewestGoodBackups(t *testing.T) {
 	}
 }
 
-// A failed backup that was written to a pipe cannot be deleted, so its encryption must stay unfinished, which makes decryption
-// fail.
+// A failed backup cannot be deleted if it was written to a pipe. Its encryption must stay unfinished instead, so that decrypting
+// it fails.
 func TestUnfinishedBackupCannotBeDecrypted(t *testing.T) {
 	identity := newIdentity(t)
 

@@ -187,7 +187,8 @@ func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 	f.expectContent(f.backups()[0], []byte("rows"))
 }
 
-// The server times out within minutes, so the deletion of expired files, which precedes the backup, must not retry for long.
+// Expired files are deleted before the backup is stored. A failed deletion must not be retried for long, because the server times
+// out within minutes.
 func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	for range 3 { // the two newest backups always stay until the next is stored

@@ -60,8 +60,8 @@ func isTransient(err error) bool {
 	return cutOff || stall.IsStallError(err) || s3.IsUnavailable(err)
 }
 
-// retry repeats a request while the service is unavailable. The request must call its alive callback to show progress. An attempt
-// times out if the time limit passes without such a call.
+// retry repeats a request while the service is unavailable. The request must call the "alive" callback to show progress. An
+// attempt times out if the time limit passes without such a call.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	wait := outage{bucket: b}
 	return wait.retry(ctx, limit, request)
@@ -81,7 +81,7 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 		cancel()
 
 		// If backup-region is not set, the client may learn the region only from an error response, so retry once. Requests that
-		// bypass this function need no such retry, because every command first makes a listing.
+		// bypass this function need no such retry. Every command starts with a listing, by which the client learns the region.
 		namesRegion := o.bucket.client.Region == "" && minio.ToErrorResponse(err).Region != ""
 		if namesRegion && !redirected && !isTransient(err) {
 			redirected = true

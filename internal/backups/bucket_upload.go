@@ -17,7 +17,8 @@ import (
 const (
 	minPartSize = 8 << 20
 
-	// uploadWindow limits the bytes in flight, but two parts are always allowed. Parallel parts keep a high-latency link busy.
+	// uploadWindow limits the bytes in flight, except that two parts may always be in flight. Parallel parts keep a high-latency
+	// link busy.
 	uploadWindow = 48 << 20
 )
 
@@ -151,8 +152,8 @@ func (u *upload) commit(name string) error {
 		return err
 	}
 
-	// The service may need minutes to join the parts. If its response is lost, a retry fails because the upload is gone, even
-	// though the object has been stored.
+	// The service may need minutes to join the parts. If its response is lost, the object may be stored anyway. A retry then
+	// fails, because the upload no longer exists.
 	err := u.request(stallLimit, func(ctx context.Context, _ func()) error { return u.multipart.Complete(ctx) })
 	if err != nil && !u.isStored(err) {
 		return err

@@ -57,8 +57,8 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 	return c, nil
 }
 
-// ListRestoreCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket: no
-// backup job writes such a file, so an attacker may have planted it.
+// ListRestoreCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket.
+// No backup job writes such a file, so an attacker may have planted it.
 func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string) (Catalog, error) {
 	c, err := in.List(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
@@ -86,8 +86,7 @@ func (c Catalog) FilterBySeriesPrefix(prefix string) Catalog {
 	return c
 }
 
-// Timeline summarises the backup files of one timeline, that is, those written since a server's data was bootstrapped or
-// restored.
+// Timeline summarises the backup files of one timeline. A timeline begins when a server's data is bootstrapped or restored.
 type Timeline struct {
 	ID          string // a lastbackup.Timeline's ID; empty for files from releases without timelines
 	Owner       string // such as registry-fr

@@ -79,8 +79,8 @@ func parseChanges(files []File) (changes []ChangeFile) {
 }
 
 // PlanReplay plans how to replay change files, from a state at the given Raft index up to the first gap. Each step lists the
-// alternative files that can extend the state at that point, and the next step assumes that the first alternative is used.
-// Alternatives are sorted by lowest cost, and then by highest last index. changes must be sorted by range.
+// alternative files that can extend the state at that point. The next step assumes that the first alternative is used.
+// Alternatives are sorted by lowest cost, and then by highest last index. The "changes" argument must be sorted by range.
 func PlanReplay(raftIndex uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
 	var choices []ChangeFile
 	for {

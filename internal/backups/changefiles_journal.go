@@ -16,8 +16,8 @@ import (
 // cannot decrypt a change file, so the file's name carries everything that a later run needs. The format is in
 // apps/gate/DESIGN.md, "Copies of the journal".
 
-// JournalPosition identifies a point in a gate's revocation journal. Entries contain random IDs and exact times, so a journal
-// that was rolled back and has grown again has a different digest at the same offset.
+// JournalPosition identifies a point in a gate's revocation journal. If a journal is rolled back and grows again, it has a
+// different digest at the same offset, because entries contain random IDs and exact times.
 type JournalPosition struct {
 	Offset int64
 	Digest uint64 // hash of the last bytes before Offset

@@ -20,7 +20,7 @@ type RestoreSelector struct {
 	Destination string    // the directory or bucket to choose from
 	File        string    // alternative to Destination: a backup that the operator named
 	BackupDir   string    // the server's backup-dir, which may have later changes than the named files
-	Timeline    string    // empty: the latest, if it is unambiguous
+	Timeline    string    // if empty, the latest timeline is used, provided that it is unambiguous
 	Until       time.Time // zero: restore everything
 	PlanOnly    bool      // only print the plan, and restore nothing
 	Print       func(PlanDescription) error
@@ -98,8 +98,8 @@ func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is like Input.Open. However, if RestorePlan has selected the backup, Open uses Input.OpenFile, whose checks are stricter than
-// those for a file that the operator has named.
+// Open is like Input.Open, unless PlanRestore has selected the backup. It then uses Input.OpenFile, which has stricter checks
+// than Input.Open.
 func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
 		return ch.OpenFile(ctx, ch.candidates[i].File)
@@ -185,8 +185,8 @@ func (o PlanSummary) Lines() []string {
 	return append(lines, "recovery point: about "+o.RecoveryPoint.Format(time.RFC3339))
 }
 
-// SuggestOlderBackup adds advice on restoring an older backup to the error for an unusable gate or connector backup. These
-// servers have no change files, so an older backup always loses data, and only the operator may choose one.
+// SuggestOlderBackup extends the error for an unusable gate or connector backup with advice on restoring an older one. These
+// servers have no change files, so an older backup always loses data. Only the operator may make that choice.
 func (ch *RestoreSelector) SuggestOlderBackup(err error) error {
 	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)
 	fileFailed := IsAccessError(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||

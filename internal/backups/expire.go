@@ -20,7 +20,7 @@ const maxFailedRemovals = 20
 const minKeepBefore = 2
 
 // expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep, counting
-// back from the last complete backup. It also drops the removed backups from the slice earlier.files.
+// back from the last complete backup. It also drops the removed backups from earlier.files.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.Now())
@@ -65,8 +65,8 @@ func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 	return append(removed, j.expireSmallFiles(ctx, newest.Backup)...)
 }
 
-// expireSmallFiles removes the change files, of a registry or of a gate's revocation journal, that the remaining backups do not
-// need. It returns the paths of any backups that it removes with them.
+// expireSmallFiles removes the change files that the remaining backups do not need. It handles the change files of both a
+// registry and a gate's revocation journal. It returns the paths of any backups that it removes along with them.
 func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	isGate := j.source.ExpiredChangeFiles != nil
 	isRegistry := newest.Index > 0
@@ -130,9 +130,9 @@ func (j job) removeBackups(ctx context.Context, backups []Backup) []string {
 	return removed
 }
 
-// expireRegistryFiles removes this node's change files that end before its oldest backup. Once the node has --keep good
-// backups, it also removes equally old backups and change files of nodes that have left the cluster. It returns the paths of
-// the removed backups.
+// expireRegistryFiles removes this node's change files that end before its oldest backup. Once the node has --keep good backups,
+// the function also removes the equally old backups and change files of former cluster members. It returns the paths of the
+// removed backups.
 func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backup) []string {
 	backups := slices.DeleteFunc(parseBackups(files), func(b Backup) bool { return b.Timeline != newest.Timeline })
 	changes := slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Timeline != newest.Timeline })
@@ -163,8 +163,8 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn looks at the backups of the node that made the newest backup. It returns the oldest of them that change files can
-// build on, and the number of good backups among them.
+// oldestOwn considers only the backups of the node that made the newest backup. It returns the oldest backup that change files
+// can build on, and the number of good backups.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
 	for _, b := range slices.Backward(backups) {

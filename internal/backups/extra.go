@@ -10,8 +10,8 @@ import (
 
 // This file makes the extra full backup that restarts the chain of change files after a gap.
 
-// maxExtras limits the extra backups between two regular ones. Extra backups do not trigger retention, so a node whose Raft log
-// is always too short would otherwise fill the disk.
+// maxExtras limits the extra backups between two regular ones. Extra backups do not trigger retention. Without the limit, a node
+// whose Raft log is always too short would fill the disk.
 const maxExtras = 3
 
 // checkExtra returns an error if another extra backup would exceed maxExtras, or leave no space for the next regular backup.
@@ -58,7 +58,8 @@ func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path
 		case <-ticker:
 		}
 
-		// Ignore errors: the next tick retries, and the caller's attempt after the backup reports a lasting failure.
+		// Ignore errors, because the next tick retries. If the failure lasts, the caller reports it when it tries again after the
+		// backup.
 		if _, stored, err := j.putChanges(ctx, c, from, previous); err == nil {
 			previous = stored
 		}

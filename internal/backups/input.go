@@ -132,8 +132,8 @@ func (in *Input) warnOfPlainFile(f File) {
 	in.Say("WARNING: %s is not encrypted, so the key of --identity was not tried: check who has written it", f.Path())
 }
 
-// sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and prints only a count of
-// the other unencrypted files. If the restore falls back to one of these, OpenFile warns about it.
+// sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and only counts the other
+// unencrypted files. If the restore falls back to one of the counted files, OpenFile warns about that file.
 func (in *Input) sayWarnings(p RestorePlan) {
 	for _, warning := range p.Warnings {
 		in.Say("WARNING: %s", warning)

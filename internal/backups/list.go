@@ -55,8 +55,8 @@ func (c Catalog) List() []ListEntry {
 	return all
 }
 
-// NewestBackupPath returns the path of the backup that a restore would try first, in the given timeline, or in the latest if
-// timeline is empty. It considers only good and extra backups that are not dated in the future.
+// NewestBackupPath returns the path of the backup that a restore would try first in the given timeline. An empty timeline selects
+// the latest one. Only good and extra backups count, and only if they are not dated in the future.
 func (c Catalog) NewestBackupPath(env Env, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra

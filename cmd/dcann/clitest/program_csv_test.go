@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Test inputs with embedded spreadsheet formulas. formulaName has no tab or line break, which the registry forbids in a name.
+// These test inputs contain spreadsheet formulas. formulaName has no tab or line break, because the registry forbids both in a
+// name.
 const (
 	formulaName     = "=2+2;=2+2; @2+2;"
 	formulaText     = formulaName + "\t+2+2\n-2+2"
@@ -80,8 +81,8 @@ func csvCommands() (names []string) {
 	return names
 }
 
-// csvPages returns the source files that serve CSV. It skips the browser wallet's files that use csvLine, because
-// apps/webwallet/test/csv.mjs tests that function.
+// csvPages returns the source files that serve CSV. It skips a browser wallet file if the file calls csvLine, because
+// apps/webwallet/test/csv.mjs already tests csvLine.
 func csvPages(t *testing.T) (names []string) {
 	writes := map[string]*regexp.Regexp{
 		".go": regexp.MustCompile(`"text/csv;|Content-Type", "text/csv`),

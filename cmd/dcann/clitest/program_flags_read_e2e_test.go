@@ -42,7 +42,8 @@ var neverRead = map[string][]string{
 	"systemd-unit":       {"passphrase-file", "retry", "timeout"},
 }
 
-// stillAccepted lists flags that a command accepts without reading them, because an earlier release's manual documents them.
+// stillAccepted lists flags that a command accepts but never reads. They remain because an earlier release's manual documents
+// them.
 var stillAccepted = map[string][]string{"dcann demo": {"passphrase-file", "wallet"}}
 
 // TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds a static

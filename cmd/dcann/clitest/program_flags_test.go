@@ -90,8 +90,8 @@ func TestFlagsSetBySystemdUnitsCanBeRepeated(t *testing.T) {
 	}
 }
 
-// A backup's systemd service passes two variables: first $OPTIONS, and then a variable with the options for a single server. Both
-// may set the same flag.
+// A backup's systemd service passes $OPTIONS, followed by a variable with the options for a single server. Both variables may set
+// the same flag.
 func TestBackupCommandAllowsRepeatedFlags(t *testing.T) {
 	t.Parallel()
 	commands := workingCommands()

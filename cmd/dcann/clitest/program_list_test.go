@@ -137,7 +137,7 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 	})
 }
 
-// A list in a legacy code page keeps its bytes in the output, and gets no UTF-8 byte order mark.
+// If the input list uses a legacy code page, the output must preserve its bytes, and must not add a UTF-8 byte order mark.
 func TestBulkResolvePreservesNonASCIIText(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))

@@ -49,8 +49,8 @@ func TestDestructiveSigningCommandsNeedConfirmation(t *testing.T) {
 
 		p.atTerminal("yes", "passport deactivate --key ./owner.pem "+passport).expect(program.ExitOK, "Do you want that?")
 
-		// The user has already confirmed the change in "dcann sign", so "dcann submit" needs no --yes. In a terminal it still
-		// prompts, because this change causes an outage.
+		// The user has already confirmed the change in "dcann sign", so "dcann submit" needs no --yes. In a terminal, "dcann
+		// submit" still prompts, because this change causes an outage.
 		p.runLine("sign --yes --key ./owner.pem --out ./signed.txt ./change.json").expect(program.ExitOK)
 		p.atTerminal("no", "submit ./signed.txt").expect(program.ExitRefused, "ends the organisation's accreditation", "you said no")
 		p.runLine("submit ./signed.txt").expect(program.ExitOK)

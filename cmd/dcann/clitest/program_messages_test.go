@@ -16,8 +16,8 @@ import (
 // commandMention matches the program's name, and captures the lower-case words after it.
 var commandMention = regexp.MustCompile(`(?:^|[^\w./-])dcann((?:[ \n][a-z][a-z-]*)+)`)
 
-// ordinaryWords are words that may follow "dcann" or a command group in a message without naming a subcommand, such as "does" in
-// "dcann gate does this".
+// ordinaryWords are not subcommands, but may follow "dcann" or a command group in a message. An example is "does" in "dcann gate
+// does this".
 var ordinaryWords = strings.Fields(`and archive as changes cosigns does expects is knows makes may must needs or registry runs
 	serves signs started tells test tests that writes wrote`)
 

@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// runInNetworkNamespace reruns the test in a child process that has only a loopback device, and the given lines in /etc/hosts. It
-// returns true in the child. Like smallDisk, it needs root.
+// runInNetworkNamespace reruns the test in a child process. The child has only a loopback device, and its /etc/hosts contains the
+// given lines. The function returns true in the child. Like smallDisk, it needs root.
 func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	t.Helper()
 	const childEnvVar = "ISOLATED_TEST"
@@ -206,7 +206,7 @@ func tunnel(w http.ResponseWriter, address string) {
 	work.Wait()
 }
 
-// createPublicZone publishes a root zone without --test, which lists the country fr at public.example.
+// createPublicZone publishes a root zone without --test. The zone lists the country fr at public.example.
 func createPublicZone(p *person) {
 	in := func(command string) string {
 		return p.mustRun(strings.Fields(strings.ReplaceAll(command, "./", p.dir+"/"))...)

@@ -47,15 +47,14 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 		for _, row := range writers {
 			tr := f.newTrial(row)
 			for free := int64(0); free < 1<<20; free = 2*free + int64(os.Getpagesize()) {
-				// tr.run calls this callback before the command. After the command, it calls the function that the callback
-				// returned.
+				// tr.run calls this callback before the command, and calls the returned function afterwards.
 				code := tr.run(fmt.Sprintf("%d free bytes", free), tr.start, func() func() {
 					filler := fillDisk(t, disk, free)
 					return func() { f.check(os.Remove(filler)) }
 				})
 
-				// On a full disk, a command may succeed only if its file is optional or is updated in place. An existing file may
-				// have spare room.
+				// On a full disk, a command may succeed only if its file is optional or is updated in place. An update in place
+				// can succeed because the file may have spare room.
 				if code == program.ExitOK && free == 0 && !row.optional && row.preserves == nil {
 					t.Errorf("dcann %s succeeds on a full disk: expected a failure", row.line)
 				}

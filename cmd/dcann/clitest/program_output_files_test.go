@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestOutputFilesSurviveFailures runs each command that writes a file, with proxy faults and with an earlier run's file in place.
-// Afterwards each file must be either unchanged or replaced by a complete one. This test only samples the faults. The e2e tests
-// inject every fault at every request, and also fill the disk.
+// TestOutputFilesSurviveFailures runs each command that writes a file. It injects proxy faults, and leaves an earlier run's file
+// in place. Afterwards each file must be either unchanged or replaced by a complete one. This test only samples the faults. The
+// e2e tests inject every fault at every request, and also fill the disk.
 func TestOutputFilesSurviveFailures(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())

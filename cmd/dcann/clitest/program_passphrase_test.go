@@ -38,7 +38,7 @@ func TestPassphraseFileFlagIsNeverSilentlyIgnored(t *testing.T) {
 	p.expectExit(program.ExitUsage, "does not encrypt", "cluster", "renew", "--dir", out, flag)
 	p.expectExit(program.ExitUsage, "does not encrypt", "cluster", "init", "--dir", out, "--add", "r=127.0.0.1:7502,127.0.0.1:7402", flag)
 
-	// If a command writes no secret, the flag causes only a warning.
+	// If a command writes no secret, the passphrase flag causes only a warning.
 	p.mustRun("key", "new", "--out", p.file("key"))
 	p.expectExit(program.ExitOK, "has encrypted nothing", "key", "show", p.file("key"), flag)
 }

@@ -109,8 +109,8 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 	f.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), setups)
 }
 
-// repeatWith retries the action with a fault. rule.Skip is an index into the baseline's requests. A retry may skip some
-// of those, so the request is identified by its call site.
+// repeatWith retries the action with a fault. rule.Skip is the index of the targeted request in the baseline. A retry may omit
+// some of the baseline's requests, so repeatWith identifies the target by its call site.
 func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 	site := tr.baseline.sites[rule.Skip]
 	earlier := tr.baseline.sites[:rule.Skip]

@@ -13,8 +13,7 @@ import (
 // These tests put a faulty proxy between each command and its gate. Exit code 0 must mean that the command has taken effect at
 // the gate, and that its output is true. A command that fails must exit with code 3, and a retry must finish the job.
 
-// withoutActions lists the commands that seem, from their flags, to call a gate, but are in no action table. Each entry gives the
-// reason.
+// withoutActions lists commands that have the flags for calling a gate, but are in no action table. Each entry gives the reason.
 var withoutActions = map[string]string{
 	"gate":              "the server",
 	"connector":         "a server, whose routes have their own table",

@@ -17,8 +17,8 @@ import (
 
 const willHold = "will be held"
 
-// plantBackupFromClone imitates a backup from a clone of the server that has accepted further writes. It creates an empty file,
-// because servers read only the name. The name is copied from the given existing backup, but has a later time and position.
+// plantBackupFromClone imitates a backup from a clone that is ahead of the original server. It creates an empty file, because
+// servers read only a backup's name. It copies the name of the given backup, and substitutes a later time and position.
 func plantBackupFromClone(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))
@@ -35,7 +35,7 @@ func checkCloneBackupCausesNoHold(t *testing.T, name string) {
 	s.start()
 	backUp := func() { c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config) }
 	backUp()
-	plantBackupFromClone(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // for a gate, a journal change file
+	plantBackupFromClone(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // for a gate, this is a change file of the journal
 
 	for range 2 {
 		s.stop()

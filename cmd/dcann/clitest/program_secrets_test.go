@@ -12,7 +12,7 @@ import (
 var secrets = map[string]struct {
 	start    func(*testing.T) leak
 	realTime bool   // the test needs real sockets
-	noTest   string // if set, why DCANN itself cannot reject the replaced secret
+	noTest   string // if set, explains why DCANN itself cannot reject the replaced secret
 }{
 	"a holder's or an organisation's first rotation key": {noTest: "no key outranks it"},
 	"the password or key for another service":            {noTest: "that service refuses it"},

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// The timeout(1) command sends a signal both to its child and to its process group, so a server can receive it twice.
+// The timeout(1) command signals both its child and its process group, so a server can receive the signal twice.
 func TestDuplicateSIGTERMStillShutsDownGracefully(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "2s")

@@ -21,7 +21,7 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
 		f.start()
 		ctx := t.Context()
-		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+		c := f.onboardAlice("") // Alice needs no invitation, and stores "hello" in a.txt
 
 		// Routes that need no token.
 		text, err := os.ReadFile(gateOpenAPI)

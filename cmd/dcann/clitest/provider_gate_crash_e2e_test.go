@@ -96,13 +96,13 @@ func (c *gateClient) verify(rounds []gateRound) {
 	}
 }
 
-// TestGateSurvivesKills kills a gate at random moments while several clients write. Finally it restores a backup from before the
-// first write, and checks that the revocation journal still has every acknowledged revocation.
+// TestGateSurvivesKills kills a gate at random moments while several clients write. Finally it restores a backup that was taken
+// before the first write. The revocation journal must still contain every acknowledged revocation.
 func TestGateSurvivesKills(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "") // with the default data directory
 	f.start()
-	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+	c := f.onboardAlice("") // Alice needs no invitation, and stores "hello" in a.txt
 	random := rand.New(rand.NewPCG(1, 2))
 	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
 

@@ -35,7 +35,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	store := storagetest.StartPostgres(t)(t)
 	f := newGateFixture(t, "") // with the default data directory
 	f.start()
-	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+	c := f.onboardAlice("") // Alice needs no invitation, and stores "hello" in a.txt
 	backup := f.file("backup")
 	kept := c.mustDepositGrant()
 	revoked := c.mustDepositGrant()
@@ -93,7 +93,7 @@ func TestGateRunsUnderServiceManager(t *testing.T) {
 	gate.Signal(syscall.SIGHUP)
 	c := f.onboardAlice("")
 
-	// The monitoring address serves readiness and metrics. The one upload is that of onboardAlice.
+	// The monitoring address serves readiness and metrics. The metrics count one upload, which onboardAlice made.
 	monitor := f.ready.Load().Monitor
 	if status, text := f.get(&f.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
 		t.Errorf("readyz: %d %s: expected 200 ok", status, text)
@@ -140,8 +140,8 @@ func TestGateRunsUnderServiceManager(t *testing.T) {
 		t.Error("the ready file is still there")
 	}
 
-	// The watchdog sends SIGABRT, which by default makes a Go program exit with status 2. The unit does not restart the gate
-	// after status 2, so the unit's environment must make the gate die by the signal instead.
+	// The watchdog sends SIGABRT. By default, a Go program then exits with status 2, and the systemd unit does not restart the
+	// gate after that status. The unit's environment must therefore make the gate die from the signal instead.
 	unit := f.expectGate(program.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
 	f.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
 	f.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does

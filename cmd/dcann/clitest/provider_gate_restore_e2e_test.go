@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestGateIsRestoredFromBucketAlone is not parallel, because the secrets are in the environment.
+// TestGateIsRestoredFromBucketAlone is not parallel, because it sets credentials in environment variables.
 func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 	endpoint := storagetest.StartMinIO(t)
 	f := newGateFixture(t, "")

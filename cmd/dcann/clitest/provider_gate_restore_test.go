@@ -63,8 +63,8 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 	})
 }
 
-// A gate that stores files in a bucket restores the newest backup. Any other gate restores the newest backup that includes file
-// contents.
+// If a gate keeps its files in a bucket, a restore must choose the newest backup. For any other gate, it must choose the newest
+// backup that includes file contents.
 func TestRehearsedAndRealRestoresChooseSameBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")

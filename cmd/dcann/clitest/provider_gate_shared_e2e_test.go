@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestGateCanBeMigratedToPostgresAndS3 restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
-// them. It is not parallel, because the secrets are in the environment.
+// TestGateCanBeMigratedToPostgresAndS3 restores one gate's backup into PostgreSQL and a bucket, and runs two gates on that
+// storage. The test is not parallel, because it sets credentials in environment variables.
 func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 	endpoint := storagetest.StartS3(t)
 	database := storagetest.StartPostgres(t)(t)
@@ -29,7 +29,7 @@ func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 
 	// Back up a gate that uses local storage and holds one file and one grant.
 	f.start()
-	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+	c := f.onboardAlice("") // Alice needs no invitation, and stores "hello" in a.txt
 	name := c.mustDepositGrant()
 	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
 	f.stop(syscall.SIGTERM)
@@ -44,7 +44,7 @@ func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 	sibling := f.ready.Load()
 	c.expectShopRead(name, "") // no refusal: the read succeeds
 	shop := c.shopSession(name)
-	_, err := c.readFile(shop, "a.txt") // gets the shop a token from the sibling
+	_, err := c.readFile(shop, "a.txt") // the shop obtains a token from the sibling
 	f.check(err)
 
 	// A revocation at one gate must take effect at the other.

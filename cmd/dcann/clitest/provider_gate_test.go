@@ -98,7 +98,7 @@ func TestGateRestoreNeverRevivesRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
-		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+		c := f.onboardAlice("") // Alice needs no invitation, and stores "hello" in a.txt
 		backup := f.file("backup")
 		kept := c.mustDepositGrant()
 		revoked := c.mustDepositGrant()
@@ -172,8 +172,8 @@ func TestGateRestoreNeverRevivesRevokedGrant(t *testing.T) {
 	})
 }
 
-// If the journal was moved without updating the "revocations" setting, or its disk is not mounted, the gate must not create an
-// empty journal.
+// The gate must not create an empty journal if its journal is missing. The journal may have been moved without a change to the
+// "revocations" setting, or its disk may not be mounted.
 func TestGateWithLostJournalRequiresAcceptLossFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")

@@ -14,7 +14,7 @@ func TestDamagedGateFileCanBeRecoveredFromBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
 		f.start()
-		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
+		c := f.onboardAlice("") // Alice needs no invitation, and stores "hello" in a.txt
 		good := f.file("good")
 		revoked := c.mustDepositGrant()
 		f.expectGate(program.ExitOK, "verified", "backup", "--to", good)

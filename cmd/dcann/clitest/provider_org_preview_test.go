@@ -38,8 +38,9 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	})
 }
 
-// An offline change is prepared some time before it is submitted. If it replaces a key, the key must not count as retired from
-// the time of preparation. That would void everything that the key signs in between.
+// An offline change is prepared some time before it is submitted. If the change replaces a key, the old key must not count as
+// retired from the time of preparation. Otherwise everything that the old key signs between preparation and submission would be
+// void.
 func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)

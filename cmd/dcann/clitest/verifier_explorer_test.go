@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// The explorer's pages show keys, public strands and history. They must hide private strands, and the name of a provider that
-// is not accredited. In runLine, DID stands for the provider "Vault", and ./NAME for a key file.
+// The explorer's pages show keys, public strands and history. They must hide private strands. They must also hide a provider's
+// name if the provider is not accredited. In runLine, DID stands for the provider "Vault", and ./NAME for a key file.
 func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -44,7 +44,7 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor", "The provider is awaiting review.",
 				"Operation 3: update", "strands changed", "!diary", "../1.0/identifiers/" + passport},
 			p.id: {">retired ", ">stolen<", "key sign-2 declared stolen", "!Latest operations"},
-			// The page of the history before operation 2.
+			// This query opens the history page that ends before operation 2.
 			p.id + "&before=2": {"key sign-1 retired", "!Operation 2", "Latest operations"},
 			// A search for a part of a name, with a leading space.
 			"+vau": {"<bdi>Vault</bdi>", "!Impostor"},
@@ -91,7 +91,7 @@ func TestExplorerShowsConsistentOrganisationStatus(t *testing.T) {
 		const reason = "no &lt;b&gt;papers&lt;/b&gt;"
 		expect("Status Declined Reason "+reason, banner)
 
-		// The page shows a reason only next to the registry decision that gave it.
+		// The page shows the reason for a registry decision only next to that decision.
 		a.update(id, "--name", "Firm")
 		expect("Status Awaiting review Registry", banner, "Registry decision Declined", "Reason: "+reason+" Operation 0")
 		decide("active", "papers checked")

@@ -28,8 +28,7 @@ func TestMovedPassportIsStillVerifiable(t *testing.T) {
 		check := e.words("cluster check --full --config ./xa/n1/node.yaml --retry 1m")
 		e.expectStdoutContains("1 verified, 0 unverifiable, 0 unchecked", check...)
 
-		// Without the root zone, the node lacks the keys of the logs that held the passport before, so it cannot check the
-		// record.
+		// Without the root zone, the node cannot verify the record, because it lacks the keys of the passport's earlier logs.
 		e.nodes["xa"].Stop(os.Interrupt)
 		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...)
 		e.expectStdoutContains("0 verified, 0 unverifiable, 1 unchecked", check...)

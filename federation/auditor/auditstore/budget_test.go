@@ -141,7 +141,7 @@ func requireWithinBudget(t *testing.T, stores []*Store, cache *pebble.Cache) {
 	}
 }
 
-// Growing a store's memtables closes and reopens it. The test makes the disk fail during the reopening.
+// A store is closed and reopened when its memtables grow. The test makes the disk fail during the reopening.
 func TestMemTableResizeRecoversFromDiskError(t *testing.T) {
 	for kind, fault := range map[errorfs.OpKind]error{errorfs.OpCreate: syscall.ENOSPC, errorfs.OpList: syscall.EMFILE} {
 		synctest.Test(t, func(t *testing.T) {

@@ -1,7 +1,7 @@
 package auditstore
 
 // This file opens, flushes and closes the Pebble database. On a full disk, Pebble's calls block until there is space (see package
-// pebbledisk). So each writing call runs in a goroutine, and the caller stops waiting for it if the disk fails.
+// pebbledisk). Each call that writes runs in a goroutine, so that the caller can stop waiting if the disk fails.
 
 import (
 	"errors"
@@ -25,7 +25,7 @@ type database struct {
 
 	pending chan error // receives the background call's result; nil if no call is running
 
-	// lock and db are set by the background calls that database.open and database.resize start.
+	// The lock and db fields are set by background calls, which database.open and database.resize start.
 	lock *pebble.Lock
 	db   *pebble.DB
 }
@@ -114,7 +114,7 @@ func (d *database) resize(subjects int64) error {
 	}
 
 	d.start(func() error {
-		_ = d.db.Close() // already flushed, and reopening reveals any damage
+		_ = d.db.Close() // the data is already flushed, and reopening reveals any damage
 		d.db = nil
 		return d.openLocked(d.lock)
 	})
@@ -128,7 +128,7 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		DisableWAL:                  true, // the leaves file serves as the WAL
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
 		MemTableStopWritesThreshold: memTables - 1,
-		L0CompactionThreshold:       8, // means four sublevels: more would slow reads, fewer would add compactions
+		L0CompactionThreshold:       8, // 8 means four sublevels; more would slow reads, and fewer would add compactions
 		L0StopWritesThreshold:       32,
 		Logger:                      quietLogger{},
 	}
@@ -181,9 +181,9 @@ func (d *database) close() error {
 func (d *database) closeAfterRecovery() {
 	d.finishPending()
 	if d.db != nil {
-		_ = d.db.Flush() // so that no write is waiting for space when the disk is closed
+		_ = d.db.Flush() // flush, so that no write is waiting for space when the disk is closed
 	}
-	_ = d.closeNow() // close has already reported the disk error
+	_ = d.closeNow() // database.close has already reported the disk error
 }
 
 func (d *database) finishPending() {

@@ -1,6 +1,6 @@
 // Package auditstore keeps an auditor's state for one log in Pebble: the audit state of each subject, the hashes of the map's
-// buckets, and the log's tiles above level 0. The state is a cache. Package auditor can rebuild it from its leaves file, and does
-// so after any ErrDamaged.
+// buckets, and the log's tiles above level 0. The state is a cache. Package auditor can rebuild the state from the leaves file,
+// and does so after any ErrDamaged.
 //
 // As in a registry node, only the top of the map is in memory, at about 7 bytes per subject (merkle.Map). Each update reads the
 // buckets that it changes, and verifies them against the in-memory hashes.
@@ -161,7 +161,7 @@ func (s *Store) Flush() error {
 }
 
 // maxTail limits how many leaves an up-to-date auditor must replay after a crash. Replaying that many takes about a second. A
-// lower limit would mean more flushes, each of which causes a compaction, because the keys are random.
+// lower limit would mean more flushes. Each flush causes a compaction, because the keys are random.
 const maxTail = 16 << 10
 
 // StartFlushIfDue starts a background flush if at least maxTail leaves have been committed since the last flush.

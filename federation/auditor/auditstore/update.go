@@ -17,8 +17,8 @@ type Update struct {
 	batch  *pebble.Batch // holds the new hashes of changed buckets
 }
 
-// BeginUpdate starts an update that may edit the subjects in keys, and sorts keys in place. The update uses about 2 KB of memory per
-// key. Any earlier update must have been committed or abandoned.
+// BeginUpdate starts an update that may edit the given subjects. It sorts the "keys" slice in place. The update uses about 2 KB
+// of memory per key. Any earlier update must have been committed or abandoned.
 func (s *Store) BeginUpdate(keys []merkle.Key) (*Update, error) {
 	if err := s.db.resize(s.head.Subjects); err != nil {
 		return nil, err

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// RestrictFlagValues restricts a flag to the given values. program.SetFlag rejects any other value, and shell completion offers
-// these.
+// RestrictFlagValues restricts a flag to the given values. Shell completion offers those values, and program.SetFlag rejects any
+// other.
 func RestrictFlagValues(c *cobra.Command, flag string, values ...string) {
 	program.SetAllowedValues(c.Flag(flag), values...)
 }

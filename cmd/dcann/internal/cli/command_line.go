@@ -33,15 +33,15 @@ func FormatCommandLine(args []string) string {
 var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
 	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
 
-// checkEmpty rejects an empty value for the flags that match neverEmpty. Such a value usually comes from an unset shell variable,
-// and ignoring it is unsafe: a recovery would leave a stolen key in place. "dcann serve" is exempt, because an empty value there
-// overrides the configuration file.
+// checkEmpty rejects an empty value for the flags that match neverEmpty. Such a value usually comes from an unset shell variable.
+// Ignoring it is unsafe: for example, a recovery would leave a stolen key in place. "dcann serve" is exempt, because an empty
+// value there overrides the configuration file.
 func checkEmpty(s *program.Session, c *cobra.Command) error {
 	if c.Name() == "serve" {
 		return nil
 	}
 
-	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // not the parsed value, as a list flag drops an empty one
+	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // check the raw value, because a list flag drops an empty one
 		if value == "" && neverEmpty.MatchString(f.Name) {
 			return errtag.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}

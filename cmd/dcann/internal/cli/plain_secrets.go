@@ -10,11 +10,11 @@ import (
 // value tells the user how to encrypt them.
 const UnencryptedSecretsAnnotation = "plain secrets"
 
-// EncryptKeysAdvice is the UnencryptedSecretsAnnotation advice for a command that generates several keys.
+// EncryptKeysAdvice is the value of UnencryptedSecretsAnnotation for a command that generates several keys.
 const EncryptKeysAdvice = "leave it out, and encrypt the new keys afterwards with dcann key seal"
 
-// AnnotateUnencryptedSecrets makes the root command reject --passphrase-file for c, with the given advice. Do not mark a
-// command that may need the passphrase to decrypt a key. Such a command calls Session.RejectUnusedPassphrase.
+// AnnotateUnencryptedSecrets makes the root command reject --passphrase-file for c, with the given advice. Do not use it for a
+// command that may need the passphrase to decrypt a key. Such a command calls Session.RejectUnusedPassphrase instead.
 func AnnotateUnencryptedSecrets(c *cobra.Command, advice string) {
 	annotate(c, UnencryptedSecretsAnnotation, advice)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// harmless holds the global flags that every command accepts, even a command that ignores them. --timeout and --retry only limit
-// waiting, and -o also sets the format of errors.
+// harmless lists the global flags that every command accepts, even if it ignores them. --timeout and --retry only limit waiting,
+// and -o also sets the format of errors.
 var harmless = []string{"timeout", "retry", "output"}
 
 // RejectIgnoredFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a

@@ -2,7 +2,7 @@
 // a restart.
 //
 // The program's other packages take tens of milliseconds to initialise, so catching the signal in main would be too late. Go
-// initialises this package before nearly all of them. Adding imports here would delay that.
+// initialises this package before nearly all of them. Adding imports here would delay its initialisation.
 package hangup
 
 import (

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// GateTransport returns the transport with which caller, a passport or a company, reaches a provider's gate.
+// GateTransport returns the transport through which the caller reaches a provider's gate. The caller is a passport or a company.
 // The provider chooses the gate's address, so that address must be public and use https. If both parties are in test countries,
 // http://localhost:PORT is allowed too. If allowPrivate is true (--allow-private), any address is allowed.
 func (n *Network) GateTransport(caller, provider registry.ID, allowPrivate bool) (http.RoundTripper, error) {
@@ -31,7 +31,7 @@ func (n *Network) StrictGateTransport(allowPrivate bool) (http.RoundTripper, err
 		next = n.Transport
 	}
 	t, err := next()
-	if n.session.IsFlagOnCommandLine("retry") { // with DCANN_RETRY, one dead vault would delay every command
+	if n.session.IsFlagOnCommandLine("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
 		t = n.WithRetries(t)
 	}
 	return gateTransport{t, n}, err

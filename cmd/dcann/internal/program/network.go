@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Network creates the clients and transports of one run, configured by --registry, --ca, --insecure and --proxy-all. They share
-// their connections, which stay open until Close.
+// Network creates the clients and transports of one run. It is configured by --registry, --ca, --insecure and --proxy-all. The
+// clients and transports share their connections, which stay open until Close.
 type Network struct {
 	session *Session
 	tls     *pemfile.WatchedFile[*tls.Config] // caches the TLSConfig method's result; nil before its first call
@@ -54,7 +54,7 @@ func (n *Network) Close() {
 	}
 }
 
-// descriptionAge is how long a command caches the registry's self-description, which most steps of a write need.
+// descriptionAge is how long a command caches the registry's self-description. Most steps of a write need that description.
 const descriptionAge = 10 * time.Second
 
 // RegistryClient returns a new client for --registry.
@@ -72,8 +72,9 @@ func (n *Network) ClientWithOptions(o client.Options) (*client.Client, error) {
 	return n.ClientForURL(n.session.Registry, "--registry", o)
 }
 
-// ClientForURL is like ClientWithOptions, but connects to baseURL, the value of the named flag. The client follows referrals to
-// other countries. Only a registry on this machine may refer it to a non-public or non-https address.
+// ClientForURL is like ClientWithOptions, but connects to baseURL. flagName names the flag that supplied the URL. The client
+// follows referrals to other countries. It follows a referral to a non-public or non-https address only if the referring registry
+// is on this machine.
 func (n *Network) ClientForURL(baseURL, flagName string, o client.Options) (*client.Client, error) {
 	t, err := n.Transport()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // PrintIdentifier prints the label only if both streams are terminals. A script that captures stdout gets only the name.
 func TestIdentifierIsLabelledOnlyOnTerminal(t *testing.T) {
 	t.Parallel()
-	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0) // it echoes what is written to it
+	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0) // the terminal echoes what is written to it
 	if err != nil {
 		t.Skipf("this machine has no terminals: %v", err)
 	}

@@ -35,7 +35,7 @@ func TestProgressLineIsThrottledAndThenCleared(t *testing.T) {
 	now := time.Unix(0, 0)
 	p := &Progress{w: &w, what: "backup", now: func() time.Time { return now }}
 
-	// Of 11 updates that are 100 ms apart, every second one is written, which makes 6.
+	// The test makes 11 updates, 100 ms apart. Every other update is written, which gives 6 writes.
 	for i := range 11 {
 		p.SetBytes(int64(i)<<20, 10<<20)
 		now = now.Add(100 * time.Millisecond)

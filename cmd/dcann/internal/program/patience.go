@@ -16,8 +16,8 @@ import (
 // retryPause is the delay between attempts to reach a server.
 const retryPause = 200 * time.Millisecond
 
-// WithRetries wraps next so that it honours --retry, for clients without their own retries. It repeats only requests that failed to
-// connect, and so were never sent.
+// WithRetries wraps the transport so that it honours --retry. It is for clients that do not retry by themselves. It repeats only
+// requests that failed to connect, and so were never sent.
 func (n *Network) WithRetries(next http.RoundTripper) http.RoundTripper {
 	if n.session.Retry <= 0 {
 		return next

@@ -32,8 +32,8 @@ func AllowNeverAsValue(flags *pflag.FlagSet, neverValue string, flagNames ...str
 	}
 }
 
-// MarkZeroMeansDefault declares flags for which 0 selects the default. Users often type 0 to disable something, so that value causes
-// a warning.
+// MarkZeroMeansDefault declares flags for which 0 selects the default. Setting such a flag to 0 causes a warning, because users
+// often type 0 to disable something.
 func MarkZeroMeansDefault(flags *pflag.FlagSet, flagNames ...string) {
 	for _, name := range flagNames {
 		f := flags.Lookup(name)
@@ -52,8 +52,8 @@ func describedDefault(f *pflag.Flag) string {
 	return strings.TrimLeft(described, ": ")
 }
 
-// EffectiveValue returns a flag's value for display: "never" if it is disabled, the default from its help text if it is zero or
-// unset, and otherwise the value itself.
+// EffectiveValue returns a flag's value for display. It returns "never" for a disabled flag. For a flag that is zero or unset, it
+// returns the default from the help text.
 func EffectiveValue(f *pflag.Flag) string {
 	value := f.Value.String()
 	isZero := slices.Contains([]string{"", "0", "0s"}, value)
@@ -93,7 +93,7 @@ func valueWarning(f *pflag.Flag) string {
 	return ""
 }
 
-// checkUnambiguous rejects a number that has two likely meanings. The error states both.
+// checkUnambiguous rejects a number that has two likely meanings. The error states both meanings.
 func checkUnambiguous(valueType, typed string) error {
 	number := input.TrimSpaceAndQuotes(typed)
 	if valueType == "float64" && dotBeforeThreeDigits.MatchString(number) {

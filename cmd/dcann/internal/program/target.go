@@ -46,8 +46,8 @@ const (
 	// replaces nothing.
 	ResumableFile OutputKind = "resumed file"
 
-	// BackupFile is like NewOrStdout, but the check for an existing file is left to internal/backups, which has a timeout for a
-	// hung disk.
+	// BackupFile is like NewOrStdout, but package internal/backups checks for an existing file. That package has a timeout in
+	// case the disk hangs.
 	BackupFile OutputKind = "backup"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/keyfile"
 )
 
-// earlierFiles matches the start of each kind of replaceable output file, in the format of any release.
+// earlierFiles matches the start of each kind of replaceable output file. It covers the formats of all releases.
 var earlierFiles = map[OutputKind]*regexp.Regexp{
 	ResultsFile: regexp.MustCompile(`^\{"line":\d+,"id":` + // JSON
 		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // CSV header
@@ -20,8 +20,8 @@ var earlierFiles = map[OutputKind]*regexp.Regexp{
 	SampleFile:  regexp.MustCompile(`^HTTP/1\.\d 201 `),
 }
 
-// recognises reports whether a file is of kind t or blank, judging by its first bytes. Blank means empty or full of zeros, as a
-// crash can leave a file.
+// recognises reports whether a file is of kind t or blank, judging by its first bytes. A blank file is empty or full of zeros. A
+// crash can leave such a file behind.
 func (t OutputKind) recognises(start []byte) bool {
 	blank := len(start) < keyfile.MaxBytes && len(bytes.Trim(start, "\x00\r\n")) == 0
 	return blank || earlierFiles[t].Match(start)

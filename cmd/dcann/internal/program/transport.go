@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// TLSConfig returns the TLSConfig configuration for connecting to a registry. It trusts the CAs in --ca, or else the system CAs. The first
-// call in a run reads the file, and warns about --insecure.
+// TLSConfig returns the TLS configuration for connecting to a registry. It trusts the CAs in --ca, or else the system CAs. The
+// first call in a run reads the --ca file, and warns about --insecure.
 func (n *Network) TLSConfig() (*tls.Config, error) {
 	current, err := n.ReloadingTLSConfig()
 	if err != nil {
@@ -74,8 +74,8 @@ type transport struct {
 	ca   string // --ca
 }
 
-// sharedTransports holds a run's connection pools. They are separate because a connection that was opened without the
-// private-address guard must not carry a guarded request.
+// sharedTransports holds a run's two connection pools. The pools are separate because a guarded request must not reuse a
+// connection that was opened without the private-address guard.
 type sharedTransports struct{ unguarded, guarded http.RoundTripper }
 
 func (n *Network) transports() (*sharedTransports, error) {
@@ -105,8 +105,8 @@ func (n *Network) Transport() (http.RoundTripper, error) {
 	return transport{shared.unguarded, n.session.CA}, nil
 }
 
-// PublicOnlyTransport returns the transport for addresses that third parties have chosen, which blocks private addresses. It honours
-// --ca, --insecure and the proxy flags.
+// PublicOnlyTransport returns the transport for addresses that third parties have chosen. The transport blocks private addresses,
+// and honours --ca, --insecure and the proxy flags.
 func (n *Network) PublicOnlyTransport() (http.RoundTripper, error) {
 	shared, err := n.transports()
 	if err != nil {
@@ -115,7 +115,7 @@ func (n *Network) PublicOnlyTransport() (http.RoundTripper, error) {
 	return keepOpen{shared.guarded}, nil
 }
 
-// NewPublicOnlyTransport is like PublicOnlyTransport, but returns a new transport with its own TLSConfig configuration, which may be
+// NewPublicOnlyTransport is like PublicOnlyTransport, but returns a new transport with its own TLS configuration, which may be
 // nil.
 func (n *Network) NewPublicOnlyTransport(config *tls.Config) http.RoundTripper {
 	switch {

@@ -122,8 +122,8 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 	return line.String(), err
 }
 
-// clean normalises a string flag's value. It returns most unparsable values unchanged, because only the command knows what else
-// the flag accepts, and can reject them. Free text and file names are not changed.
+// clean normalises a string flag's value. It returns most unparsable values unchanged, and leaves it to the command to reject
+// them. Only the command knows what else the flag accepts. Free text and file names are not changed.
 func clean(f *pflag.Flag, typed string) (string, error) {
 	if typed == "" {
 		return "", nil
@@ -177,8 +177,8 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	return typed, nil
 }
 
-// cleanDomain rejects an internationalised name, with its ASCII form in the error. It does not convert the name silently, because
-// a look-alike letter would turn it into another domain.
+// cleanDomain rejects an internationalised name, and shows its ASCII form in the error. It does not convert the name silently,
+// because a look-alike letter would yield a different domain.
 func cleanDomain(typed string) (string, error) {
 	domain := strings.ToLower(input.CleanToken(typed))
 	if ascii, err := idna.Lookup.ToASCII(domain); err == nil && ascii != domain {

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file refreshes a command's copy of the root zone, once, concurrently with the command's first reads. A long-running
-// command refreshes it as often as a server does.
+// This file refreshes a command's copy of the root zone. The refresh runs once, concurrently with the command's first reads. A
+// long-running command refreshes the zone as often as a server does.
 
 // sharedZone holds a run's latest zone refresh. It is safe for concurrent use.
 type sharedZone struct {
@@ -63,9 +63,9 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
-// AwaitZoneRefresh waits for a refresh in progress to end, and ignores its result. It is for commands that write, which need the zone
-// only to verify their proof. AwaitZoneRefresh stops the refresh from retrying, so that a zone outage cannot delay the removal of a
-// stolen key.
+// AwaitZoneRefresh waits for a refresh in progress to end, and ignores its result. Commands that write call it, as they need the
+// zone only to verify their proof. It stops the refresh from retrying, so that a zone outage cannot delay the removal of a stolen
+// key.
 func (s *Session) AwaitZoneRefresh(ctx context.Context) error {
 	s.zone.optional.Store(true)
 

@@ -34,8 +34,8 @@ var (
 	showConnectorBackup = refuseBackup("connector")
 )
 
-// addApplications adds a hidden stub for each application command, which tells the user to install the whole program. Help texts
-// and messages that mention such a command get the same hint.
+// addApplications adds a hidden stub for each application command. The stub tells the user to install the whole program. Help
+// texts and messages that mention such a command get the same hint.
 func addApplications(s *program.Session, root *cobra.Command, _ bool) {
 	s.MissingCommands = applicationCommands
 	for _, path := range applicationCommands {

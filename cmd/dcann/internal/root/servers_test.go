@@ -38,8 +38,8 @@ func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 	}
 }
 
-// When a user runs a command that the registry-only build lacks, that build tells them to install the whole program. Its list of
-// such commands must be complete.
+// The registry-only build lists the commands that it lacks, so that it can tell users to install the whole program. That list
+// must be complete.
 func TestRegistryBuildListsAllApplicationCommands(t *testing.T) {
 	t.Parallel()
 	s := &program.Session{}

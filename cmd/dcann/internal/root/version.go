@@ -19,8 +19,8 @@ const release = "0.22.0"
 // version is the version that a packager has set, or empty.
 var version string
 
-// Version returns the version of this binary: what the packager set, or else the module version that the Go toolchain recorded.
-// For a build in a checkout, the module version names the commit.
+// Version returns the version of this binary. That is the packager's version, or else the module version that the Go toolchain
+// recorded. For a build in a checkout, the module version names the commit.
 func Version() string {
 	if version != "" {
 		return version

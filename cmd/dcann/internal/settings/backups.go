@@ -97,9 +97,9 @@ func (b BackupSettings) S3Options() s3.Options {
 // RollbackWarningPrefix starts the warning for a server whose data is older than its backups.
 const RollbackWarningPrefix = "the server will be held at its next start: "
 
-// CheckEncryptionConfigured returns an error if backups will fail for a server with this country and data directory. If the server
-// has made backups before, the error is a hard one, because a timer may depend on writing them unencrypted. If it has made none,
-// the error is only a Warning, because the server may have no timer yet.
+// CheckEncryptionConfigured returns an error if backups will fail for a server with this country and data directory. If the
+// server has never made a backup, the error is only a Warning, because there may be no backup timer yet. Otherwise it is a hard
+// error, because a timer may rely on writing unencrypted backups.
 func (b BackupSettings) CheckEncryptionConfigured(country registry.Country, dataDir string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoEncryptionValue(value) }):

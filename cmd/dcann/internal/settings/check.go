@@ -107,9 +107,9 @@ func sameFile(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises,
-// and the next is Kind.IdentifyingSettings. Ties go to the kind for which more of the settings have a short environment variable
-// (Kind.HasShortEnvName). A file with "http" therefore matches a node rather than a resolver.
+// fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises.
+// The second is Kind.IdentifyingSettings. The tie-breaker is how many of the settings have a short environment variable
+// (Kind.HasShortEnvName). That rule makes a file with "http" match a node rather than a resolver.
 func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {
@@ -140,8 +140,8 @@ func readFile(path string) (map[string]fileValue, error) {
 	return readConfig(f, path)
 }
 
-// checkCertificate checks the --tls-cert and --tls-key files, if set. It also checks the validity period: a server starts with an
-// expired certificate, but no client accepts it.
+// checkCertificate checks the --tls-cert and --tls-key files, if set. It also checks the validity period, because a server would
+// start with an expired certificate that no client accepts.
 func checkCertificate(cert, key string, now time.Time) error {
 	if cert == "" {
 		return nil

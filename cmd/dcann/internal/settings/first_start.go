@@ -15,7 +15,7 @@ import (
 // This file keeps a server that has lost its data from starting as a new one (internal/server/DESIGN.md, "A first start").
 
 // SetPreviousRunMarker sets Settings.Marker, the marker file which shows that the server has run before. orgIDOrPublicKey is the
-// server's organisation or, if it has none, its public key.
+// ID of the server's organisation. A server without an organisation passes its public key.
 func (s *Settings) SetPreviousRunMarker(orgIDOrPublicKey, keyFile string) {
 	s.Marker = server.NewFirstStartMarker(s.kind.Name, orgIDOrPublicKey, keyFile, s.Session.Env)
 }

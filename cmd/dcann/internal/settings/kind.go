@@ -29,7 +29,7 @@ type Kind struct {
 	OrgSetting string
 
 	DefaultAddress string        // the default listen address; if empty, listening is optional
-	UsesListenFlag bool          // "listen" is the setting and "http" its alias; if false, the reverse
+	UsesListenFlag bool          // "listen" is the setting, and "http" is its alias; false swaps the two
 	Grace          time.Duration // the default of --shutdown-grace
 	FewConnections bool          // the server is not public, so few clients connect
 
@@ -41,8 +41,8 @@ type Kind struct {
 	IdentifyingSettings []string
 
 	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If the
-	// function is nil, all settings can. A new setting of an existing server must not get the short variable, which users may
-	// already have set for another server.
+	// function is nil, all settings can. A new setting of an existing server must not get the short variable, because users may
+	// already have set that variable for another server.
 	HasShortEnvName func(setting string) bool
 
 	LogFormatFromOutput bool          // --log-format defaults to --output
@@ -50,8 +50,8 @@ type Kind struct {
 	HasSecretsFile      bool          // the unit reads variables from a file beside the configuration
 	HasBackups          bool          // the server has the backup settings
 
-	// StorePattern is a glob for the file or directory, in the data directory, that the server must not lose. It is empty if the
-	// data directory holds only caches.
+	// StorePattern is a glob that matches the server's store: the file or directory that the server must not lose. The pattern is
+	// relative to the data directory. It is empty if the data directory holds only caches.
 	StorePattern string
 	// HasAcceptLossFlag is set if the role has the flag --accept-loss. Such a role detects a lost store itself, with
 	// Settings.DescribePreviousRun.
@@ -143,7 +143,7 @@ func (s *Settings) checkReadyFile() error {
 	return nil
 }
 
-// open runs all checks first, so that nothing is written if one fails, and then opens the server.
+// open runs all checks, and then opens the server. Nothing is written if a check fails.
 func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
 	s.Session.Keyring().UseServerAgentTimeout()
 	if err := s.Role.Load(s); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Flag annotations, for AnnotateFlags. IsPath means that the value is a path, IsSocket that it may be unix:PATH, and IsKey that it is
+// Flag annotations for AnnotateFlags. With IsPath, the value is a path. With IsSocket, it may be unix:PATH. With IsKey, it is
 // [ID=]PATH.
 const (
 	IsPath   = "dcann_path"

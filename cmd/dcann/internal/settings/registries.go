@@ -64,8 +64,8 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 	return err
 }
 
-// LoadTrust reads a server's trust file, its zone's root file, or both. With only a trust file, the returned Config has no Root,
-// and the given callback selects the nodes to query.
+// LoadTrust reads a server's trust file, its zone's root file, or both. If there is only a trust file, the returned Config has no
+// Root, and nodeURLs selects the nodes to query.
 func LoadTrust(a *program.Session, flags *program.ZoneFlags, trustFilePath string,
 	nodeURLs trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
 	zone, err := LoadZone(a, flags)

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// ReplaceSetting takes a settings file's content, and returns it with the named setting replaced by the given lines. It keeps all
-// other lines, comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. The path is used only
-// in errors.
+// ReplaceSetting returns the content of a settings file, with the named setting replaced by newLines. It keeps all other lines,
+// any comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. The path is used only in
+// errors.
 func ReplaceSetting(content []byte, path, settingName string, newLines []string) ([]byte, error) {
 	text, err := input.NewTextReader(bytes.NewReader(content)).ReadAll(path, maxConfigFile)
 	if err != nil {
@@ -45,7 +45,8 @@ func ReplaceSetting(content []byte, path, settingName string, newLines []string)
 	return []byte(strings.Join(result, "\n")), nil
 }
 
-// findSetting returns the key of a setting, and the number of the last line before the next setting or the end of the text.
+// findSetting returns a setting's key, and the number of the line on which the setting ends. A setting extends to the next
+// setting, or to the end of the text.
 func findSetting(text []byte, name string) (key *yaml.Node, end int, err error) {
 	document, err := parseYAML(text)
 	if err != nil {

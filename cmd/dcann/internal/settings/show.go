@@ -16,8 +16,8 @@ type EffectiveSetting struct {
 	From  string `json:"from"` // "file", "default", or the name of a variable
 }
 
-// inForce lists the non-empty settings and their sources, after ApplyEnvAndConfigFile has run. Pass the same environment and file
-// values that Configure read.
+// inForce lists the non-empty settings and their sources. Call it after ApplyEnvAndConfigFile, and pass the same environment and
+// file values that ApplyEnvAndConfigFile read.
 func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []EffectiveSetting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {
@@ -69,8 +69,8 @@ func shownValue(f *pflag.Flag) string {
 
 const hidden = "(hidden)"
 
-// withoutSecrets redacts the credentials and the query of a URL, whatever its scheme. If the value is a connection string with a
-// password, all of it is redacted.
+// withoutSecrets redacts the credentials and the query of a URL, whatever its scheme. A connection string that contains a
+// password is redacted entirely.
 func withoutSecrets(value string) string {
 	scheme, rest, isURL := strings.Cut(value, "://")
 	if !isURL || strings.Contains(scheme, "=") {

@@ -54,8 +54,8 @@ func (u Unit) write(w io.Writer, program string) error {
 	return unitFile.Execute(w, values)
 }
 
-// unitFile limits a server to what it needs: it can write only to its own directories and a private /tmp, and use only IP and
-// Unix sockets.
+// unitFile is the template of a systemd unit. The unit limits a server to what it needs. The server can write only to its own
+// directories and a private /tmp, and can use only IP and Unix sockets.
 //
 // time-sync.target has no effect unless a service that waits for clock synchronisation is enabled (systemd.special(7)). The unit
 // does not pull in such a service. On a machine with a different time client, that service would keep the server from starting.

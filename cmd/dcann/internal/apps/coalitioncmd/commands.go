@@ -103,8 +103,8 @@ func warnIfFew(a *program.Session, n int) bool {
 	return n < compare.MinGroupSize
 }
 
-// askIfFew prompts for confirmation if too few members would be in the comparison, since a period gets only one table. It first
-// polls the vaults for a current count.
+// askIfFew polls the vaults for a current count of the members in the comparison, and prompts for confirmation if there are too
+// few. The prompt matters because only one table can be made for each period.
 func askIfFew(ctx context.Context, a *program.Session, o *settings.AdminClient) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {

@@ -50,8 +50,8 @@ func newGrantOptions(s *program.Session) grantOptions {
 	return grantOptions{companyOptions: companyOptions{session: s}}
 }
 
-// withCompany calls the "run" function with a client that signs as the company with the given id. The "replaced" callback is
-// passed on as company.Options.OnReplaced, and may be nil.
+// withCompany calls the "run" function with a client that signs as the company id. It passes the "replaced" callback, which may
+// be nil, to company.Options.OnReplaced.
 func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
 	key, err := a.session.Keyring().Key(a.keyFile)

@@ -26,8 +26,8 @@ import (
 // fileURL returns the URL of a file, given its strand's location.
 func fileURL(location, name string) string { return location + (&url.URL{Path: name}).EscapedPath() }
 
-// onlyLocation returns the location of the grant's only strand. If the grant has several strands, it returns an error that
-// includes the advice given in the "instead" argument.
+// onlyLocation returns the location of the grant's only strand. If the grant has several strands, it returns an error. The
+// "instead" argument is the advice to include in that error.
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {
@@ -128,7 +128,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	transport := stall.IdleTimeoutTransport{Next: access.Client().Transport, Limit: s.Timeout,
 		WrapBodyError: func(_ string, err error) error { return asUnreachable(err) },
 		StallError:    fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)}
-	answer, err := transport.RoundTrip(r) // not through http.Client, which adds the URL to every error
+	answer, err := transport.RoundTrip(r) // avoid http.Client, which adds the URL to every error
 	if err != nil {
 		return asUnreachable(err)
 	}

@@ -29,8 +29,8 @@ type appendNote struct {
 	Sent     time.Time   `json:"sent"`
 }
 
-// appendOnce appends a file at most once. If an earlier run got no response, the vault's receipts show whether its append
-// succeeded.
+// appendOnce appends a file at most once. If an earlier run got no response, appendOnce checks the vault's receipts to see
+// whether that run succeeded.
 func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Company, access *company.Access, location string,
 	u vault.Upload) (*grant.Receipt, error) {
 	digest, err := digestOf(&u)

@@ -24,7 +24,7 @@ import (
 //go:embed settings.tmpl
 var settingsTemplate string
 
-// noCompany is the placeholder line in newly generated settings, which is replaced once the company is registered.
+// noCompany is a placeholder line in newly generated settings. The line is replaced once the company is registered.
 const noCompany = `company: ""`
 
 // datedScopes maps a scope to its shape. "dcann connector init" offers these in addition to the standard OpenID Connect scopes.

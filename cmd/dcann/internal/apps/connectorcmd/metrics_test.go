@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Once a webhook has failed for five minutes, the connector warns and sets a metric, but stays ready. Both clear when a retry
-// succeeds.
+// Once a webhook has failed for five minutes, the connector warns and sets a metric, but stays ready. The warning and the metric
+// clear when a retry succeeds.
 func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewWithHTTPS(t)

@@ -146,8 +146,8 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	}
 }
 
-// webhookOrigins returns the scheme and host of each application's webhook URL. The rest of a URL may be secret. The "known"
-// result is false if the "applications" setting is missing or invalid. That is not an error, so that the restore can go on.
+// webhookOrigins returns the scheme and host of each application's webhook URL. It omits the rest, which may be secret. If the
+// "applications" setting is missing or invalid, "known" is false. No error is returned, so that the restore can continue.
 func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	entries, err := r.applications.Entries()
 	if err != nil || len(entries) == 0 {

@@ -75,7 +75,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 func TestSharedStoreIsPutOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
 		name                string
-		lostOwn, lostOthers bool // whether the store is rolled back to before this connector's last backup, or the other's
+		lostOwn, lostOthers bool // the store is rolled back to before the last backup of this connector, or of the other one
 		isHeld              bool
 	}{
 		{name: "healthy"},

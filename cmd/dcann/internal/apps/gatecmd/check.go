@@ -136,7 +136,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 }
 
 // tryRows writes a test row and reads it back. It deletes the row in the same transaction, so that no backup or restore can see
-// it.
+// the row.
 func tryRows(ctx context.Context, rows storage.Rows) error {
 	key := "check/" + rand.Text()
 	return rows.Update(ctx, func(tx storage.Tx) error {

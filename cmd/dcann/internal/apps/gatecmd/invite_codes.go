@@ -20,8 +20,9 @@ import (
 // codeFile is the --out file that "dcann gate invite" writes for a list of accounts. It holds the only copy of the codes, so it
 // is append-only.
 //
-// The command generates the codes' secrets itself, and saves each batch in a .pending file before sending it to the gate. If the
-// command is killed between the gate's commit and the append, the next run asks the gate which of those codes it issued.
+// The command generates the codes' secrets itself, and saves each batch in a .pending file before sending it to the gate. The
+// command may be killed after the gate has committed a batch, but before the codes are appended. The next run then asks the gate
+// which of the pending codes were issued.
 type codeFile struct {
 	file    *os.File
 	list    *table.Table
@@ -38,7 +39,8 @@ type pendingBatch struct {
 
 var codeColumns = []string{"invitation", "valid_until"}
 
-// openCodeFile creates the output file, or reopens one that an earlier run wrote for a list with the same columns and encoding.
+// openCodeFile creates the output file, or reopens the file of an earlier run. That run's list must have had the same columns and
+// encoding.
 func openCodeFile(path string, list *table.Table, isUTF8 bool) (*codeFile, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {

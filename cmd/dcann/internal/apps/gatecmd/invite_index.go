@@ -13,8 +13,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// listIndex is a temporary on-disk index of an account list: its batches, and the folders that its rows name. It lets the command
-// detect a repeated folder before it issues the first code, without holding the list in memory.
+// listIndex is a temporary on-disk index of the batches and folders in an account list. With the index, the command can detect a
+// repeated folder before issuing the first code, and need not hold the list in memory.
 type listIndex struct {
 	db      *bolt.DB
 	tx      *bolt.Tx
@@ -104,8 +104,8 @@ func (x *listIndex) addFolder(folder, label string, line int) error {
 	return x.put(folderBucket, append([]byte(folderKey(folder)+"\x00"), owner[:]...), []byte(strconv.Itoa(line)))
 }
 
-// conflictingLine returns the number of a line on which another account names this folder, one of its parents, or a folder inside
-// it. The folder must already be in the index.
+// conflictingLine returns the number of a line on which another account names an overlapping folder: the same folder, a parent or
+// a subfolder. The given folder must already be in the index.
 func (x *listIndex) conflictingLine(folder, label string) (line string, found bool) {
 	key := folderKey(folder)
 	if key == "//" { // an empty cell, which the gate refuses

@@ -31,7 +31,7 @@ type account struct {
 	Request gate.InvitationRequest
 
 	Line, LastLine int
-	Problem        string // if set, why the account is not sent to the gate
+	Problem        string // if set, explains why the account is not sent to the gate
 }
 
 func (a account) lines() string {
@@ -192,7 +192,7 @@ func reportInvited(o *operator, c inviteCounts, out string) error {
 // accountList reads the accounts of a list.
 type accountList struct {
 	table   *table.Table
-	columns map[string]int // by name; -1 if the list lacks the column
+	columns map[string]int // keyed by column name; -1 if the list lacks the column
 	opts    *inviteOptions
 	index   *listIndex
 	ahead   *account // first account of the next batch, already read

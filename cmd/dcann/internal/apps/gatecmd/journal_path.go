@@ -38,8 +38,8 @@ func (r *role) checkJournalPath(s *settings.Settings) error {
 	return nil
 }
 
-// checkJournalDir fails if the journal's directory is missing. The directory may be on an unmounted disk, so neither the gate nor
-// a restore creates it: a new journal would hide the real one.
+// checkJournalDir fails if the journal's directory is missing. Neither the gate nor a restore creates the directory, because it
+// may be on an unmounted disk. A new journal would then hide the real one.
 func (r *role) checkJournalDir(s *settings.Settings) error {
 	dir := filepath.Dir(r.revocationsPath(s))
 	if !isAbsent(dir) {
@@ -54,8 +54,9 @@ func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls forecastHold. A
-// running gate locks the store, so forecast does not open it, and cannot tell whether the store was just restored.
+// forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls forecastHold. It
+// does not open the store, because a running gate holds the store's lock. It therefore cannot tell whether the store was just
+// restored.
 func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)

@@ -236,7 +236,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	return nil
 }
 
-// restore restores backup into stores, and replays the journals of o.plan.
+// restore loads the backup into the given stores, and replays the journals of o.plan.
 func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.RestoreResult, err error) {
 	if err := stores.loadUpstream(data); err != nil {
 		return gate.RestoreResult{}, err

@@ -101,8 +101,8 @@ overwrites a file.`,
 	return c
 }
 
-// create writes the keys, registers the provider, and writes the settings file, whose text it returns. That file is written last,
-// so its presence means that the command has finished.
+// create writes the keys, registers the provider, and writes the settings file. It returns the settings text. The settings file
+// is written last, so its presence means that the command has finished.
 func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byte, err error) {
 	rotation := dir.Path(orginit.RotationKeyFile)
 	sign := dir.Path(orginit.SigningKeyFile)

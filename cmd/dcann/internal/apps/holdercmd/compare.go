@@ -63,7 +63,7 @@ func runCompareQuestions(ctx context.Context, opts *argsOptions, p *holder.Passp
 	})
 }
 
-var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // at most two decimals, as three digits are a thousands group
+var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits would be a thousands group, not decimals
 
 // roundedDown parses a decimal number and rounds it down. Ranges begin at whole numbers, so rounding never changes the range.
 func roundedDown(typed string) (int64, error) {

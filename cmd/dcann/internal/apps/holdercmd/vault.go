@@ -229,7 +229,7 @@ command also prompts for a single file.`,
 func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	path := opts.args[0]
 	strand, name := splitVaultPath(path)
-	if strand == path { // no slash, so "purchases/$file" with $file unset cannot delete the strand
+	if strand == path { // only a path without a slash deletes the strand, in case $file is unset in "purchases/$file"
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}

@@ -127,8 +127,8 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	return opts.session.ReportSuccess(view, "wrote %s", target)
 }
 
-// hasContent reports whether the local file at path has the same content as download, whose body it may consume. It returns an
-// error only if reading the download fails.
+// hasContent reports whether the local file at path has the same content as the download. It may consume the download's body. It
+// returns an error only if reading that body fails.
 func hasContent(path string, download *http.Response) (bool, error) {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || download.ContentLength >= 0 && download.ContentLength != info.Size() {
@@ -215,8 +215,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	return err
 }
 
-// plan decides which local files may be replaced. It drops a download if this file system treats its name as equal to another
-// download's.
+// plan decides which local files may be replaced. It drops a download whose name collides with another download's name on this
+// file system.
 func (d *downloads) plan() {
 	var names []string
 	for _, t := range d.files {

@@ -65,8 +65,8 @@ func (l listing) has(name string) bool {
 	return l.paths[name]
 }
 
-// cannotWrite rewrites a file system error to name the download's target, because the original may name a temporary file. It
-// returns other errors unchanged.
+// cannotWrite rewrites a file system error so that it names the download's target. The original error may name a temporary file.
+// Other errors are returned unchanged.
 func cannotWrite(file string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err

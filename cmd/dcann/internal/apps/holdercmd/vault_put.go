@@ -105,7 +105,7 @@ type uploads struct {
 	batch
 	strand      string
 	replace     bool            // --replace, which lets an upload delete stored records
-	taken       map[string]bool // names already in the batch, in NFC, the form that a gate compares
+	taken       map[string]bool // names already in the batch, normalised to NFC as at a gate
 	vault       *vault.Session
 	vaultFolder string
 }
@@ -208,7 +208,7 @@ func (u *uploads) list(ctx context.Context) error {
 	return err
 }
 
-// stored returns the files of the vault that these uploads would replace.
+// stored returns the files in the vault that these uploads would replace.
 func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]vault.Item, error) {
 	listed := map[string]bool{}
 	there := map[string]vault.Item{}
@@ -236,7 +236,7 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 	return stored, nil
 }
 
-// storedByName is like the stored method, but covers every upload in the batch, and requests each file instead of listing
+// storedByName is like uploads.stored, but covers every upload in the batch. It requests each file by name instead of listing
 // folders.
 func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, error) {
 	stored := map[*transfer]vault.Item{}

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// maxPeek limits how many bytes of a stream are buffered for the check that an upload deletes no stored record.
+// maxPeek is the number of bytes of a stream that may be buffered to check that an upload deletes no stored record.
 const maxPeek = 64 << 20
 
 // checkKeepsRecords refuses an upload that would delete records from a monthly file.

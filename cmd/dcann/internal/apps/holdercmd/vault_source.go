@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// source is the local side of an upload. It records its own read error, which the HTTP transport would otherwise report as a
-// vault failure. If the file changes, source withholds the last bytes, so that the vault never stores a mix of two versions.
+// source is the local side of an upload. It records read errors, because the HTTP transport would report them as a vault failure.
+// If the file changes during the upload, the last bytes are withheld, so that the vault never stores a mix of two versions.
 type source struct {
 	reader io.Reader
 	file   *os.File    // nil unless reader is a regular file

@@ -39,7 +39,7 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	return nil
 }
 
-// openNewSheet prepares the --new-sheet file. An existing file is never overwritten: its sheet is loaded instead.
+// openNewSheet prepares the --new-sheet file. If the file exists, openNewSheet loads the sheet from it, and never overwrites it.
 func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet, error) {
 	next := &holder.PendingRecoverySheet{File: file}
 	next.Save = func(paper sheet.Sheet) error {

@@ -201,7 +201,8 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 }
 
 // errUndoNeeded prints the command line for each possible --undo value, and returns an error that asks the user to pick one.
-// There is no default: a thief signs with the holder's own device key, so only the holder can tell whose changes are whose.
+// There is no default, because a thief signs with the holder's own device key. Only the holder can tell which changes the thief
+// made.
 func errUndoNeeded(opts *walletRecoverOptions, changes []holder.UndoableChange) error {
 	s := opts.session
 	asksToKeep := func(arg string) bool { return strings.HasPrefix(arg, "--keep-keys") }
@@ -234,8 +235,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		sayHowToKeep(s, done.NewSheet)
 	}
 
-	// An unreachable vault is only a warning: the registry enforces the recovery, and rerunning the command would replace the
-	// keys again.
+	// An unreachable vault causes only a warning, because the registry enforces the recovery. Rerunning the command would replace
+	// the keys again.
 	moves, err := p.Moves.Unfinished(ctx)
 	if err != nil {
 		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)

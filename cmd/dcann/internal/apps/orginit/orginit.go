@@ -122,7 +122,7 @@ func (d Dir) PrintKeyAdvice(w io.Writer) {
 	}
 }
 
-// RenderConfigTemplate executes the template of a configuration file. The template can call the function yaml to quote a value.
+// RenderConfigTemplate executes the template of a configuration file. The template can call the "yaml" function to quote a value.
 func RenderConfigTemplate(templateText string, values any) ([]byte, error) {
 	var text bytes.Buffer
 	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(templateText))

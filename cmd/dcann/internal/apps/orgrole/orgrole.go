@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is like settings.Role, for a server that an organisation runs. New and ToSettingsRoleWithKeyCheck convert it to a settings.Role.
+// Role is like settings.Role, for a server that an organisation runs. ToSettingsRole and ToSettingsRoleWithKeyCheck convert it to
+// a settings.Role.
 type Role interface {
 	settings.Reader
 	Open(context.Context, *ServerEnv) (*orgserver.AppHooks, error)

@@ -54,7 +54,8 @@ func tempFileWith(t *testing.T, text string) string {
 func TestInvalidBackupFlagsFailBeforeContactingServer(t *testing.T) {
 	secret := newAgeIdentity(t).String()
 
-	// Each expected error text maps to its flags. The Source is empty, so a command that used it would panic.
+	// Each key is an error text, and its value holds the flags that cause the error. Source is empty, so a command that used it
+	// would panic.
 	for text, flags := range map[string][]string{
 		"needs --to or --dir":     {},
 		"give one of them":        {"--to", "-", "--dir", t.TempDir()},

@@ -75,7 +75,7 @@ func (r *Restore) Configure(s *program.Session) error {
 	f := s.Command.Flags()
 	r.session = s
 	r.Print = r.printPlan
-	r.IsTestRestore = f.Changed("rehearse") // even if its value is empty: an unset variable must not start a real restore
+	r.IsTestRestore = f.Changed("rehearse") // true even for an empty value, so that an unset variable cannot start a real restore
 	r.TestRestore.Env = backups.Env{Now: s.Now, Say: s.Say}
 	r.TestRestore.Began = s.Now()
 	r.TestRestore.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
@@ -120,8 +120,8 @@ func (r *Restore) LocateBackup(backupSettings settings.BackupSettings, args []st
 	return err
 }
 
-// Finish closes the connections, and records the outcome of an unattended test restore. It returns the error that it was given,
-// with any advice added.
+// Finish closes the connections, and records the outcome of an unattended test restore. It returns restoreErr, with any advice
+// added.
 func (r *Restore) Finish(ctx context.Context, serverName string, restoreErr error) error {
 	if r.Input != nil {
 		r.Close()

@@ -12,7 +12,7 @@ import (
 )
 
 // flagsRead lists the global flags that each runnable command reads, as lines of the form "COMMAND: FLAG…". TestGlobalFlags in
-// cmd/dcann/clitest generates it from the call graph.
+// cmd/dcann/clitest generates the list from the call graph.
 //
 //go:embed flags.txt
 var flagsRead string

@@ -72,7 +72,7 @@ func (resolve ResolveFunc) ResolveAll(ctx context.Context, items []Item, report 
 	})
 }
 
-// ProcessConcurrently calls the given function for each item, with at most maxConcurrent calls running concurrently. It reports the results
+// ProcessConcurrently calls processItem for each item, with at most maxConcurrent calls running at once. It reports the results
 // in input order, and stops at the first error.
 func ProcessConcurrently(ctx context.Context, items []Item, maxConcurrent int, processItem func(context.Context, Item) (ItemResult, error),
 	report func(ItemResult) error) error {

@@ -100,7 +100,7 @@ type Reader struct {
 	size  int64        // the current list's size in bytes; 0 if unknown
 	read  int64
 
-	offset, line int // offset is the line count before this list; line is the last line read
+	offset, line int // the number of lines before this list, and the last line read
 }
 
 // Open returns a Reader for args, and opens the first argument if it is a list. Any error is a usage error.
@@ -154,8 +154,8 @@ func (l *Reader) begin() (err error) {
 		return err
 	}
 
-	// CSV output declares its encoding with a BOM before the first row, so check the whole file now. A pipe cannot be read twice,
-	// and is not checked.
+	// CSV output declares its encoding with a BOM before the first row, so check the encoding of the whole file now. A pipe is
+	// not checked, because it cannot be read twice.
 	if f, ok := in.(io.ReaderAt); ok && l.size > 0 && l.session.Output == "csv" && !l.Table.IsUTF8 {
 		_, err := io.Copy(io.Discard, transform.NewReader(io.NewSectionReader(f, 0, l.size), encoding.UTF8Validator))
 		l.Table.IsUTF8 = err == nil

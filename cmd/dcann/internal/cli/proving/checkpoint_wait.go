@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file waits once for each country's next checkpoint, so that a list reflects a change made a moment ago. A command that
-// resolves a single record sends the same request, but only to open the connection, and does not wait.
+// This file waits once for each country's next checkpoint, so that the results for a list include very recent changes. A command
+// that resolves a single record sends the same request, but only to open the connection. That command does not wait.
 //
-// The wait is only a convenience, and its response is ignored. If it fails, the lookup that follows contacts the same nodes, and
-// reports the cause. Only a timeout matters: a proof of absence may then be out of date.
+// The wait is only a convenience, and its response is ignored. If the request fails, the next lookup contacts the same nodes, and
+// reports the cause. Only a timeout matters, because a proof of absence may then be out of date.
 
 // checkpointWait tracks the wait for one country's next checkpoint.
 type checkpointWait struct {
@@ -76,8 +76,8 @@ func (p *VerifyingResolver) beginCheckpointWait(ctx context.Context, trust resol
 }
 
 // checkpointClient returns a client that tries one more node after every 2 s without a response. If there is only one URL, the
-// client tries it twice, because it may be a load balancer that lost the request. The second request reuses the connection, since
-// the first is often just slow.
+// client tries it twice, because the URL may point to a load balancer that lost the request. The second request reuses the
+// connection, since the first request is often just slow.
 func (p *VerifyingResolver) checkpointClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {

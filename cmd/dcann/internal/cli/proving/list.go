@@ -22,7 +22,7 @@ const (
 	retryPause = 200 * time.Millisecond
 	quickRetry = time.Second // a row is retried this long even without --retry, because nodes rate-limit
 
-	// deadCountryTimeout is how long a row waits for a country that has used up its retry time. The fetch continues in the
+	// deadCountryTimeout is how long a row waits for a country whose retry time has run out. The fetch continues in the
 	// background, so that later rows succeed once the country is back.
 	deadCountryTimeout = 3 * time.Second
 )
@@ -30,8 +30,8 @@ const (
 // provingAtOnce is the number of identifiers that are looked up concurrently.
 const provingAtOnce = 16
 
-// NewListResolver returns a lists.ResolveFunc that verifies each record. With continueOnOutage, an outage that outlasts --retry
-// fails only that country's rows. Otherwise it aborts the list.
+// NewListResolver returns a lists.ResolveFunc that verifies each record. By default, an outage that outlasts --retry aborts the
+// list. With continueOnOutage, only the rows of the affected country fail.
 func (p *VerifyingResolver) NewListResolver(continueOnOutage bool) lists.ResolveFunc {
 	return p.NewListResolverWithOptions(ListOptions{KeepGoing: continueOnOutage})
 }

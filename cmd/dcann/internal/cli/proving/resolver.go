@@ -103,9 +103,9 @@ func (p *VerifyingResolver) nodesFor(file *proof.Trust) []string {
 	return strings.Split(p.session.Registry, ",")
 }
 
-// followZone refreshes the root zone. While it waits, it uses the cached zone to connect to the countries of the records that
-// will be resolved first. It opens each connection with a request that names no record, and ignores the response. For a list,
-// that request also waits for the next checkpoint.
+// followZone refreshes the root zone. Meanwhile it uses the cached zone to open connections to the countries of the IDs in
+// "first". It opens each connection with a request that names no record, and ignores the response. For a list, that request also
+// waits for the next checkpoint.
 func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.CachedZoneFollower()
@@ -125,8 +125,9 @@ func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID)
 	return zone, err
 }
 
-// New returns a VerifyingResolver. If the command knows which records it will resolve first, it can pass them, so that connections open
-// early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must close VerifyingResolver.Resolver.
+// New returns a VerifyingResolver. firstLookups optionally names the records that the command will resolve first, so that
+// connections can open early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must
+// close VerifyingResolver.Resolver.
 func New(ctx context.Context, s *program.Session, firstLookups ...registry.ID) (*VerifyingResolver, error) {
 	return newProver(ctx, &VerifyingResolver{session: s}, false, firstLookups)
 }

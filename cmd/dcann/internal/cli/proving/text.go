@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// ProofWithoutProviders returns the proof of the record alone. r.Proof also covers the providers in other countries, so its time
-// can be older than the record.
+// ProofWithoutProviders returns the proof of the record alone. By contrast, r.Proof also covers providers in other countries, so
+// it can be dated before the record.
 func ProofWithoutProviders(r *resolver.Result) resolver.Proof {
 	if own, ok := r.Proofs[r.ID]; ok {
 		return own

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// The proofs of a passport and of its foreign provider are each printed with their own time. The provider's proof can be older
-// than the passport. With only that time, the passport would seem to have been proved before it existed.
+// A passport's proof and its foreign provider's proof are each printed with their own time. The provider's proof can be older
+// than the passport. If only the older time were printed, the passport would seem to have been proved before it existed.
 func TestEachProofIsPrintedWithItsOwnTime(t *testing.T) {
 	t.Parallel()
 

@@ -13,7 +13,8 @@ import (
 )
 
 // This file makes an explicit --trust flag take effect in commands that otherwise need no proof. DCANN_TRUST does not trigger
-// these checks: it applies to many commands, and some of them may query a registry that its file does not cover.
+// these checks, because the variable applies to many commands. Some of those commands may query a registry that the trust file
+// does not cover.
 
 var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
 

@@ -95,13 +95,13 @@ func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (
 			return wallet.Letter{}, err
 		}
 
-		// A passport's old country may have lost its transfer to another country. In the old country, the holder may then only
-		// repeat the transfer, or first undo what a thief has signed.
+		// A passport's old country may have lost the operation that transferred the passport abroad. The holder may then do only
+		// two things in the old country: repeat the transfer, or first undo what a thief has signed.
 		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
 			return wallet.Letter{}, refusal
 		}
 
-		l, err := at.Sign(d) // before the preview, so that a malformed draft fails without a prompt
+		l, err := at.Sign(d) // sign before the preview, so that a malformed draft fails without a prompt
 		if err != nil {
 			return l, err
 		}
@@ -111,8 +111,8 @@ func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (
 	return SignAndSubmit(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
 }
 
-// PreviewAndConfirm shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the
-// registry will reject it.
+// PreviewAndConfirm shows a draft's effects and asks for approval. It does neither if the key may not sign the draft, because the
+// registry will reject that draft.
 func (c *Change) PreviewAndConfirm(ctx context.Context, signCtx Context, d *wallet.Draft) error {
 	record := signCtx.Inventory.History.InForce()
 	if d.Act != registry.Recover && !record.Entitled(signCtx.Key.Public().Multikey()) {

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CreateRecord signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses
-// the registry's country, which is also an organisation's default jurisdiction. If an organisation has already registered with
-// the same record, CreateRecord returns that registration's result instead of creating a second one.
+// CreateRecord signs and submits the operation that creates the record. It adds decoys to a passport. If country is empty, it
+// uses the registry's country. An organisation's jurisdiction defaults to the country in which it is created. If an organisation
+// has already registered with the same record, CreateRecord returns the earlier result instead of registering it again.
 func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotationKeys []string, signingKeyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session

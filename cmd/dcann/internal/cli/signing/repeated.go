@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// orEarlierCreate takes l, an organisation's create operation. If the same record was registered before, it returns the earlier
-// create operation, and otherwise l. Resubmitting the earlier operation yields the original result, so no second organisation is
+// orEarlierCreate returns an earlier create operation if the same organisation record was registered before. Otherwise it returns
+// l, the new create operation. Resubmitting the earlier operation yields the original result, so no second organisation is
 // created.
 func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))
@@ -37,7 +37,7 @@ func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, 
 	return wallet.Letter{ID: earlier.ID, Op: earlier.Name, Object: string(earlier.Bytes())}, nil
 }
 
-// findCreate looks for an existing organisation that was created with the same record as in the given operation. It returns that
+// findCreate looks for an existing organisation whose first record equals the record in the given operation. It returns that
 // organisation's create operation, or nil. The organisation must still have the same name and rotation keys. Revoked and
 // deactivated organisations are ignored, because they must register anew.
 func findCreate(ctx context.Context, c *client.Client, create *registry.Operation) (*registry.Operation, error) {

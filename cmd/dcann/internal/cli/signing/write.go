@@ -62,8 +62,8 @@ func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 }
 
 // SignAndSubmit signs and submits an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
-// cli.UnknownOutcomeError. The outbox stays open until CloseOutbox, so that a command that fails to print its result can be
-// rerun.
+// cli.UnknownOutcomeError. The outbox stays open until CloseOutbox is called. A command can therefore be rerun if it fails to
+// print its result.
 func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
 	if s.TrustFile != "" { // reject a bad trust file before anything is sent
 		if _, err := proving.LoadTrustFile(s.TrustFile); err != nil {
@@ -117,8 +117,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	return l, result, err
 }
 
-// say prints a message from the wallet library. It rewords the warning about changes made elsewhere, because the original could
-// suggest that the user's own change has failed, although it was accepted.
+// say prints a message from the wallet library. It rewords the warning about changes made elsewhere. The library's wording could
+// make the user think that their own change failed, although it was accepted.
 func (sub Submission) say(s *program.Session, format string, args []any) {
 	for _, arg := range args {
 		err, _ := arg.(error)

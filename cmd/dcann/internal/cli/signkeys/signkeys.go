@@ -37,9 +37,9 @@ type StolenKey struct {
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply applies c to r, the record of the operation that follows pastOperations, with the time issuedAt.
-// The returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the
-// record. Notes and errors refer to the flags of "dcann org update".
+// Apply applies c to the record r. The record belongs to a new operation, which follows pastOperations and is dated issuedAt. The
+// returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record. Notes
+// and errors refer to the flags of "dcann org update".
 func (c Change) Apply(r *registry.Record, pastOperations []registry.Accepted, issuedAt int64) (notes []string, err error) {
 	e := &editor{Record: r, past: pastOperations, ring: registry.KeyringOf(pastOperations), iat: issuedAt}
 	err = e.apply(c)
@@ -163,8 +163,8 @@ func remedy(r *registry.Record) string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		// Never reuse an ID, even one that this same key had before. Removing the key invalidated its signatures, and adding it
-		// under its old ID would make them valid again.
+		// Never reuse an ID, even for the same key. Removing a key invalidates its signatures, and adding it again under its old
+		// ID would make them valid again.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {

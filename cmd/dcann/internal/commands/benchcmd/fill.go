@@ -124,8 +124,8 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 	return f.app.Show(r, r.text)
 }
 
-// resume returns the number of identifiers in the file before its first gap. A killed run may have left a gap filled with NUL
-// bytes. If the file holds something other than identifiers, resume fails, so that the run does not overwrite it.
+// resume returns the number of identifiers in the file before the first gap. A killed run may have left a gap filled with NUL
+// bytes. If the file holds anything other than identifiers, resume fails, so that the file is not overwritten.
 func (f *fill) resume() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {
@@ -155,8 +155,8 @@ func beginsLikeIDs(text []byte) bool {
 	return err == nil || len(bytes.Trim(line, "\x00")) == 0
 }
 
-// createAll creates the passports over several connections, each of which claims the next batch until none is left. An error on
-// one connection stops all of them. The file is then truncated at the first gap, so that the next run can resume there.
+// createAll creates the passports over several connections. Each connection claims batches until none is left. An error on one
+// connection stops all of them. The file is then truncated at the first gap, so that the next run can resume there.
 func (f *fill) createAll(ctx context.Context, conns int) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -198,8 +198,8 @@ func (g *gap) acknowledged(at time.Duration) {
 	g.acked = append(g.acked, at)
 }
 
-// longest returns the length and start of the longest interval without an acknowledged write. The time before the first write
-// does not count, but the time between the last write and the end does. If there is no write, it returns the whole run.
+// longest returns the length and start of the longest interval without an acknowledged write. It ignores the time before the
+// first write, but counts the time after the last write. If there is no write, it returns the whole run.
 func longest(acked []time.Duration, end time.Duration) (gap, from time.Duration) {
 	if len(acked) == 0 {
 		return end, 0

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A signal cancels a command's context. If it ignored the signal, each of these commands would run for an hour, or until its
-// request timed out.
+// A signal cancels a command's context. A command that ignored the cancellation would run for an hour, or until its request timed
+// out.
 func TestCommandsEndWhenInterrupted(t *testing.T) {
 	t.Parallel()
 

@@ -170,8 +170,8 @@ func (l loadRun) dueAfter(n int) time.Duration {
 // waitTurn sleeps until the n-th request of the schedule is due, or ctx ends. It returns the time from which to measure that
 // request's latency.
 //
-// For an overdue request, it returns the due time, so that a slow response also adds to the latency of the requests queued behind
-// it. Otherwise it returns the time when the sleep ended, because a late timer is not the node's fault.
+// If the request is overdue, waitTurn returns the due time, so that time spent queued behind a slow response counts as latency.
+// If the request is not overdue, waitTurn returns the time when the sleep ended, because a late timer is not the node's fault.
 func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time.Time {
 	due := start.Add(l.dueAfter(n))
 	if !now.Before(due) {

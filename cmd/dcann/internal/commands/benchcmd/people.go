@@ -46,8 +46,8 @@ func appendMultikey(dst []byte, key ed25519.PrivateKey) []byte {
 	return append(append(dst, 'z'), base58.Encode(raw)...)
 }
 
-// appendCreate appends the signed create operation of passport n to dst, in wire format. It also returns the passport's
-// identifier, which depends on iat, a time in Unix seconds.
+// appendCreate appends the signed create operation of passport n to dst, in wire format. iat is the operation's time in Unix
+// seconds. appendCreate also returns the passport's identifier, which depends on iat.
 //
 // It writes the JSON by hand, because registry.Content.Sign also verifies its own signature, which would more than double the
 // cost. A test checks that the registry accepts the result.

@@ -148,7 +148,7 @@ func providerKey(kind byte) (signingKey, error) {
 	return newSigningKey(shared.key(kind, 0))
 }
 
-// acceptAll signs and sends the provider's acceptance for each of the first n passports' strands, 32 at a time.
+// acceptAll signs and sends the provider's acceptances for the strands of the first n passports, 32 at a time.
 func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 	if n == 0 {
 		return 0, nil

@@ -128,8 +128,8 @@ func (w *batchWorker) next() ([]byte, bool) {
 
 var foundStatus = []byte(`,"status":200,`)
 
-// count returns the number of lines with status 200, and of other lines. It does not parse the lines, because that would cost the
-// load generator more than the response costs the node. An API test pins the line format.
+// count returns the number of lines with status 200, and the number of other lines. It does not parse the lines, because parsing
+// would take more CPU time than the node needs to produce them. An API test pins the line format.
 func (w *batchWorker) count(body []byte) (delivered, refused int) {
 	delivered = bytes.Count(body, foundStatus)
 	return delivered, w.size - delivered

@@ -66,8 +66,8 @@ rewrites the whole state, as a node eventually does, and reports how long that t
 	return c
 }
 
-// stateUnder returns a node's state directory: the one named in the file state.current, or else "state". Package fsm is not used
-// to find it, because that would delete unused state directories.
+// stateUnder returns a node's state directory: the one named in the file state.current, or else "state". It avoids package fsm,
+// which would delete unused state directories.
 func stateUnder(data string) string {
 	text, err := os.ReadFile(filepath.Join(data, "state.current"))
 	if words := strings.Fields(string(text)); err == nil && len(words) > 0 {
@@ -77,7 +77,7 @@ func stateUnder(data string) string {
 }
 
 // measureData measures the state in a node's data directory. It locks the directory as a node does, because opening the state
-// writes to it.
+// causes writes.
 func measureData(ctx context.Context, data string, compact bool, log *slog.Logger) (*storeReport, error) {
 	if _, err := os.Stat(stateUnder(data)); err != nil {
 		return nil, errtag.Usage(fmt.Errorf("--data: %w", err))

@@ -225,7 +225,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 
 var endpointMember = []byte(`"endpoints":`)
 
-// await polls one node until the passport's strand has an endpoint or, if the last argument is false, until it has none.
+// await polls one node until the passport's strand has an endpoint. If shown is false, it polls until the strand has none.
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()

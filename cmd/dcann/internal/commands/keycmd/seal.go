@@ -87,8 +87,8 @@ func runUnseal(s *program.Session, names []string) error {
 	})
 }
 
-// openToRewrite reads and decrypts all of the named keys, so that any failure comes before the first change. It also reports
-// whether any of them was encrypted.
+// openToRewrite reads and decrypts all of the named keys, so that any failure occurs before a file is changed. It also reports
+// whether any of the keys was encrypted.
 func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, encrypted bool, _ error) {
 	for _, name := range names {
 		file, _ := s.Keyring().KeyPath(name)

@@ -61,8 +61,8 @@ func addAnyConfig(c *cobra.Command) {
 	c.Flags().String("config", "", "configuration `file` of the node, gate or connector, for backup-dir and bucket credentials")
 }
 
-// settingsToRead returns the backup settings in the file that --config names (see addAnyConfig). It returns empty settings if the
-// command's argument is a local path, which needs none.
+// settingsToRead returns the backup settings in the file that --config names (see addAnyConfig). If the command's argument is a
+// local path, no settings are needed, and the result is empty.
 func settingsToRead(a *program.Session, c *cobra.Command, args []string) (settings.BackupSettings, error) {
 	if len(args) > 0 && !s3.IsURL(args[0]) {
 		return settings.BackupSettings{}, nil

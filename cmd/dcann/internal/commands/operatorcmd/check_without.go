@@ -20,8 +20,8 @@ import (
 )
 
 // errOldReports means that the majority depends on a voter that has not reported to the leader since the check began. Such a
-// voter may have just stopped and still look healthy, because the leader trusts a report for two seconds. Retrying for those two
-// seconds resolves the doubt.
+// voter may have just stopped and still look healthy, because the leader trusts a report for two seconds. A retry after those two
+// seconds shows whether the voter is still running.
 var errOldReports = errors.New("the voters have not reported since the check began")
 
 func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
@@ -41,8 +41,8 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 	})
 }
 
-// awaitMajorityWithout retries majorityWithout until --retry expires. It keeps trying beyond that if the voters' reports are
-// still too old to decide.
+// awaitMajorityWithout retries majorityWithout until --retry expires. It retries for longer if the voters' reports are still too
+// old to give an answer.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
 	policy := o.app.RetryPolicy(func(err error) (bool, time.Duration) {
@@ -59,8 +59,8 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 }
 
-// majorityWithout returns the healthy voters whose reports are newer than maxAge, leaving out the named nodes. It fails unless
-// they are a majority of all voters. If waiting may help, the error is errOldReports or has the kind Unavailable.
+// majorityWithout returns the healthy voters whose reports are newer than maxAge, except for the named nodes. It fails unless the
+// remaining voters are a majority of all voters. If waiting may help, the error is errOldReports or has the kind Unavailable.
 func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]string, error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/archive"
 )
 
-// warnOfLaterEntries warns if the node's Raft log extends beyond its stale backup. A backup contains only the state, and a node
-// that restarts after a crash applies the rest of its Raft log only once it hears from a leader.
+// warnOfLaterEntries warns if the node's Raft log extends beyond its stale backup. A backup contains only the state, which can
+// lag behind the Raft log. After a crash, a node applies the rest of its log only once it hears from a leader.
 func (o *admin) warnOfLaterEntries(ctx context.Context, h archive.Header) {
 	const advice = "If the majority is lost, keep this node's data, and use dcann cluster recover on it in place of a restore"
 

@@ -85,8 +85,8 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 // joinPoll is the interval between progress reports on a joining node.
 const joinPoll = 2 * time.Second
 
-// reportJoinProgress prints a joining node's progress until the second context is cancelled. Requests use the first context, so
-// that a request in flight can finish: the node would log a cancelled request as an error.
+// reportJoinProgress prints a joining node's progress until the "reporting" context is cancelled. Requests use ctx instead, so
+// that a request in flight can finish. The node would log a cancelled request as an error.
 func (op *admin) reportJoinProgress(ctx, reporting context.Context, name string) {
 	for timeutil.Sleep(reporting, joinPoll) {
 		o, err := op.overview(ctx)

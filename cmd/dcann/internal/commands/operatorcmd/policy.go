@@ -217,7 +217,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
-		kept := p // new keys are compared with these; --successor has already dropped the old keys
+		kept := p // the baseline for key changes; --successor has already dropped the old keys
 		p.Version++
 		if f.Changed("accreditation") {
 			if p.Accreditation, _, err = a.Keyring().ResolveRotationKeys(parts.accreditation); err != nil {

@@ -23,8 +23,8 @@ func (n *namedKeys) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&n.promote, "promote", nil, "restricted keys to give all rights: key files or Multikeys")
 }
 
-// apply withdraws and promotes the named keys in the next policy, unless --accreditation or --service has replaced the whole
-// list. It fails if that policy then drops or promotes any other key, or leaves a named key unchanged.
+// apply withdraws and promotes the named keys in the next policy. It leaves a key list alone if --accreditation or --service has
+// replaced that list. It fails if the next policy drops or promotes any other key, or leaves a named key unchanged.
 func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *registry.Policy) error {
 	withdraw, _, err := a.Keyring().ResolveRotationKeys(n.withdraw)
 	if err != nil {
@@ -55,8 +55,8 @@ func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *r
 }
 
 // refuseUnnamed returns an error if any keys would be dropped or promoted without being named. It prints one command line that
-// keeps them, and one that confirms the change. The last argument holds the restricted keys that are missing from the next
-// policy's service keys.
+// keeps the keys, and one that confirms the change. The "unlisted" argument holds the restricted keys that are missing from the
+// next policy's service keys.
 func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multikey) error {
 	if len(dropped)+len(promoted) == 0 {
 		return nil

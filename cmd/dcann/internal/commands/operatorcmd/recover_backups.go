@@ -72,8 +72,8 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 }
 
 // timelineAhead returns a timeline whose backups have entries that the surviving node lacks. As in Raft, a higher term is ahead
-// even with a lower index. Two kinds of timeline are skipped: ancestors of the survivor's timeline, and those whose backups are
-// older than the backups of the survivor's timeline.
+// even with a lower index. The ancestors of the survivor's timeline are skipped. So is any timeline whose backups are older than
+// those of the survivor's timeline.
 func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.TimelineIDs(survivor.Timelines)
@@ -82,9 +82,9 @@ func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ 
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)
 		further := t.Index > survivor.Index || t.Term > survivor.Term
 
-		// A backup from an unrelated timeline that records no Raft term cannot be compared, so it counts as ahead. The exception
-		// is a node with no timelines, which may have crashed soon after a restore. Such a node is compared by index and term
-		// alone.
+		// An unrelated timeline counts as ahead if its backups record no Raft term, because they cannot be compared. This rule
+		// does not apply if the surviving node has no timelines, as it may have crashed soon after a restore. Such a node is
+		// compared by index and term alone.
 		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
 		if !replaced && (further || incomparable) {
 			return t, true

@@ -73,8 +73,8 @@ func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	return trust.LogKeys(), len(trust.Witnesses("")) > 0 && !trust.IsQuorum(nil), nil
 }
 
-// ownKey returns a KeySource for the node's own checkpoint key. The source is empty if the given callback does not decrypt an
-// encrypted key file.
+// ownKey returns a TrustedKeySource for the node's own checkpoint key. The source is empty if the key file is encrypted and the
+// "read" callback does not decrypt it.
 func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.TrustedKeySource {
 	return func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		if path == "" {

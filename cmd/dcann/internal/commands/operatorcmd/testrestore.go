@@ -21,9 +21,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// runTestRestore restores a backup into a scratch directory, and verifies the restored state. The last argument holds the real
-// node's settings, and may be zero. The restored copy inherits only the country from those settings, but the restore still trusts
-// the real node's keys.
+// runTestRestore restores a backup into a scratch directory, and verifies the restored state. The "original" argument holds the
+// real node's settings, and may be zero. The restored copy inherits only the country from those settings, but the restore still
+// trusts the real node's keys.
 func runTestRestore(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
 	return o.TestRestore.Run(ctx, original.Data, func(ctx context.Context, dir string) (none backups.TestRestoreResult, _ error) {
 		scratch, err := nodeconfig.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
@@ -76,8 +76,8 @@ func (r restoredState) findings(done restore.Result, unverified bool) backups.Te
 	return found
 }
 
-// maxCheckpointGap is how far the last write may be after the last checkpoint before a test restore reports it. Even an idle
-// registry signs a checkpoint every minute.
+// maxCheckpointGap is the longest time from the last checkpoint to the last write that a test restore does not report. Even an
+// idle registry signs a checkpoint every minute.
 const maxCheckpointGap = 5 * time.Minute
 
 // restoredState describes the state that a test restore produced.

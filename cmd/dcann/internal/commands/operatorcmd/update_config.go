@@ -156,7 +156,8 @@ func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters 
 	return voters, cluster, err
 }
 
-// votersOf returns the voters in an overview. The error's kind is Unavailable if they may be outdated, or are about to change.
+// votersOf returns the voters in an overview. The error's kind is Unavailable if the list of voters may be outdated, or is about
+// to change.
 func votersOf(o wire.Overview) (voters []peerrpc.Peer, _ error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err

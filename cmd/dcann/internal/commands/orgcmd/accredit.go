@@ -237,8 +237,8 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
 		return err
 	}
-	// Sign the approval for the head that the operator saw, so that it does not cover a change made to the record during the
-	// prompt.
+	// Sign the approval for the head that the operator saw. If the record changes during the prompt, the approval must not cover
+	// that change.
 	o.epoch = decision.Epoch
 	return o.send(ctx, key, e.ID, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
 		return o.sign(at, e.ID, e.Head)

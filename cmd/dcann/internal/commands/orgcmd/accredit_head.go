@@ -13,15 +13,15 @@ import (
 	"github.com/dcann/dcann/node/accreditation"
 )
 
-// opIDPattern matches a whole or truncated operation ID in lower-case text. A DID also ends in an operation ID, so the first
-// group captures the DID prefix, which lets callers skip DIDs.
+// opIDPattern matches a whole or truncated operation ID in lower-case text. A DID also ends in an operation ID. The first group
+// captures the DID's prefix, so that callers can skip DIDs.
 var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-z0-9]*)`)
 
 // reviewedHeads returns the operation IDs in row that identify the reviewed version of the record. Each must equal the current
 // head. It returns lost=true if the row should contain an ID but does not.
 //
-// If there is no head column, it returns every operation ID in the row. Requiring only one to match would be unsafe: an applicant
-// could sign a change in advance, and put that change's ID in the contact cell, which the applicant controls.
+// If there is no head column, it returns every operation ID in the row. Requiring only one of them to match would be unsafe. An
+// applicant controls the contact cell, and could fill it with the ID of a change signed in advance.
 func reviewedHeads(columns []string, row table.Row) (heads []string, lost bool) {
 	if i := headColumn(columns, row); i >= 0 {
 		heads = opIDsIn(row.Cell(i))
@@ -43,8 +43,8 @@ func opIDsIn(text string) (ids []string) {
 }
 
 // headColumn returns the index of the queue's "head" column, or -1. An operator's own spreadsheet may have a "Head" column that
-// names a person. A heading that is not exactly "head" therefore counts only if the cell contains an operation ID, or if the row
-// comes from the queue.
+// names a person. Any spelling other than "head" therefore counts only if the cell contains an operation ID, or if the row comes
+// from the queue.
 func headColumn(columns []string, row table.Row) int {
 	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 		return i

@@ -66,8 +66,8 @@ type acceptOptions struct {
 	keyFile, kid, provider, strandColumn string
 	accepted                             bool // false for withdraw
 
-	// A path flag enables the path check even if its value is empty, so that an unset variable in a script cannot disable the
-	// check.
+	// --path and --path-column enable the path check even if their value is empty. An unset variable in a script must not disable
+	// the check.
 	path, pathColumn       string
 	hasPath, hasPathColumn bool
 	anyPath                bool

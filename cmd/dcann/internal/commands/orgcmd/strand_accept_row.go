@@ -22,7 +22,8 @@ import (
 
 var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
-// answer sends the statement for one row. A rejection is returned as the row's result; a returned error aborts the whole list.
+// answer sends the statement for one row. It returns a rejection as the row's result. If it returns an error, the whole list is
+// aborted.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult, error) {
 	done, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
@@ -107,9 +108,9 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 
 func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
 
-// inForce reports whether the last statement, which may be nil, is still in force. The statement must have the given content, and
-// must be signed with the command's key. The provider must still use that key. If in doubt, inForce returns false, so that the
-// registry decides.
+// inForce reports whether the last statement, which may be nil, is still in force. The statement must have the given content. It
+// must also be signed with the command's key, and the provider must still use that key. If in doubt, inForce returns false, so
+// that the registry decides.
 func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
 	if last == nil || last.Accepted != *content.Accepted {
 		return false

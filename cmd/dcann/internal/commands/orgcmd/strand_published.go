@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// publishedStrands looks up strands in their passports' bundles, which a busy node serves much faster than histories. It is safe
-// for concurrent use.
+// publishedStrands looks up strands in their passports' bundles, because a busy node serves bundles much faster than histories.
+// It is safe for concurrent use.
 //
-// The bundles need not be verified. A forged strand is harmless: its digest is computed from its disclosure, and an acceptance
-// takes effect only if the holder has signed that digest. Serving an outdated statement gains a registry nothing, since it could
-// just as well drop a new one.
+// The bundles need not be verified. A forged strand is harmless, because its digest is computed from its disclosure. An
+// acceptance takes effect only if the holder has signed that digest. A registry also gains nothing by serving an outdated
+// statement, since it could just as well drop a new one.
 type publishedStrands struct {
 	session      *program.Session
 	publications sync.Map // *publication, by registry
@@ -105,8 +105,8 @@ type publication struct {
 	err  error
 }
 
-// await waits until the registry has published all its stored changes, once per registry. Without this wait, a bundle could show
-// an acceptance that was withdrawn a moment ago.
+// await waits until the registry has published all its stored changes. It waits only once per registry. Without this wait, a
+// bundle could show an acceptance that was withdrawn a moment ago.
 func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
 	base := c.Base() // read once, as it changes if the client fails over to another node
 	wait := &publication{done: make(chan struct{})}

@@ -26,8 +26,8 @@ const probeTimeout = 3 * time.Second
 // reservedDomains (RFC 2606) cannot host a gate, so they are skipped without a DNS query.
 var reservedDomains = []string{"example", "invalid", "test", "example.com", "example.net", "example.org"}
 
-// endpointToProbe returns the URL of a provider's first endpoint if the update changes it and it could be a gate. Otherwise it
-// returns "". The previous record may be nil.
+// endpointToProbe returns the URL of a provider's first endpoint, if the update changes that URL and the new URL could be a
+// gate's. Otherwise it returns "". The previous record may be nil.
 func endpointToProbe(was, next *registry.Record) string {
 	if !next.HasRole(registry.RoleProvider) || len(next.Endpoints) == 0 {
 		return ""
@@ -51,7 +51,7 @@ func endpointToProbe(was, next *registry.Record) string {
 }
 
 // warnIfUnreachable warns if nothing responds at endpoint, so that the update needs confirmation. It does not refuse the update,
-// because customers may be able to reach a gate that this machine cannot.
+// because customers may be able to reach the gate even if this machine cannot.
 func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) error {
 	s := o.Session
 	err := probe(ctx, s, endpoint)

@@ -119,7 +119,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if walletdir.OperationRetiresKey(u.Draft.Content) { // such an operation cannot be sent before its timestamp, so date it earlier
+	if walletdir.OperationRetiresKey(u.Draft.Content) { // a key retirement cannot be sent before its timestamp, so date it earlier
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
 	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // detects a wrong key before the prompt

@@ -25,7 +25,7 @@ func checkSubmittedSize(path string) error {
 	}
 	defer file.Close()
 
-	// "decisions" is the only long JSON member, so its name appears early whatever the member order.
+	// "decisions" is the only long JSON member, so its name appears near the start of the file, in any member order.
 	beginning, _ := io.ReadAll(io.LimitReader(input.NewTextReader(file), maxOperationFile)) // fails if the file is not text
 	if !bytes.Contains(beginning, []byte(`"decisions"`)) {
 		return fmt.Errorf("%s is too long for an operation, and is no file of decisions: expected a file from dcann sign", path)

@@ -29,7 +29,7 @@ func ConnectToDestinationRegistry(ctx context.Context, s *program.Session, sourc
 
 func findDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
-	// Check the root zone directly: the nodes may not yet know that it has suspended the country.
+	// Check the root zone directly, because the nodes may not yet know that the zone has suspended the country.
 	if _, _, err := proving.FetchZoneAndCheckpointSigners(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
 		return nil, err
 	}

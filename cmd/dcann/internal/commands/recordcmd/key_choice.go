@@ -44,9 +44,9 @@ func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *re
 	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: additions}))
 }
 
-// EditRecoveryDraft calls EditKeys on a draft that undoes operations. If the draft restores a key that signed an undone
-// operation, the user must choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the flags
-// make no choice.
+// EditRecoveryDraft calls EditKeys on a draft that undoes operations. The draft may restore a key that signed one of those
+// operations. The user must then choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the
+// flags make no choice.
 func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
 	additions ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
@@ -66,8 +66,8 @@ func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Repl
 	return c.RejectCompromisedKeys(s, d.Record, signers, listed)
 }
 
-// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. Two groups are
-// suspect: the rotation keys in undoneSigners, which signed the undone changes, and those of suspectKeys that can still sign in r.
+// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. The rotation keys in
+// undoneSigners are suspect, because they signed the undone changes. A key in suspectKeys counts only if it can still sign in r.
 func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
 	suspectKeys []registry.Key) error {
 	if c.Keep {

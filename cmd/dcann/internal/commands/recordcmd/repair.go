@@ -51,8 +51,8 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 	return MakeChangeCommand(c, &change, ChangeCommandOptions{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
-// maxRepairSteps is the maximum number of operations that a repair sends: an unacknowledged one from an earlier run, one that
-// restores the record, and a deactivation or move.
+// maxRepairSteps is the maximum number of operations that a repair sends. The three are an unacknowledged operation from an
+// earlier run, an operation that restores the record, and a deactivation or move.
 const maxRepairSteps = 3
 
 var errNothingToUndo = errtag.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
@@ -125,8 +125,8 @@ func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	return s.Wallet.CheckAcceptedLoss(id, t.Answer)
 }
 
-// revivedSheet returns an error if the restore lost the replacement of a recovery sheet (the strongest rotation key), so that the
-// old sheet is valid again.
+// revivedSheet returns an error if the restore has made an old recovery sheet (the strongest rotation key) valid again. That
+// happens if the operation that replaced the sheet was lost.
 func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil

@@ -13,7 +13,7 @@ import (
 
 // unlistedSigner describes the signing key if verification failed because the trust file does not list that key. For any other
 // failure it returns "". The result is only for the error message. An old date in the bundle is no reason to trust the key,
-// because whoever steals the key can choose the date.
+// because a thief with the key could choose any date.
 func unlistedSigner(b *proof.Bundle, trust *proof.Trust, refusal error) string {
 	checkpoint, err := b.Checkpoint()
 	if err != nil {

@@ -132,7 +132,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	return s.Show(map[string]string{"key": log.keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.EscapeControlsKeepingNewlines(file)) })
 }
 
-// registryURLs returns the URLs in a trust file's log lines, unless it has the logs of several countries.
+// registryURLs returns the URLs in a trust file's log lines. It returns none if the file has the logs of several countries.
 func registryURLs(trust *proof.Trust) (urls []string) {
 	logs := trust.Logs()
 	for _, log := range logs {
@@ -144,8 +144,8 @@ func registryURLs(trust *proof.Trust) (urls []string) {
 	return slices.Compact(urls)
 }
 
-// warnOfOtherURL warns if the trust file's URL for key does not serve that log, for example because the server was lost. This is
-// not an error, because during a restore the public URL is not yet reachable.
+// warnOfOtherURL warns if the URL that the trust file lists for key does not serve that key's log, for example because the server
+// was lost. This is not an error, because during a restore the public URL is not yet reachable.
 func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
 	_, rest, _ := strings.Cut(file, "log "+key)
 	url, _, _ := strings.Cut(rest, "\n")
@@ -203,8 +203,8 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	return key, program.ClassifyConfigError(err)
 }
 
-// currentLog returns the log that the registry currently signs. c must make linearizable reads, which wait for a leader, because
-// a restored node reports the old log's key until its first leader starts the new log.
+// currentLog returns the log that the registry currently signs. c must make linearizable reads, so that it waits for a leader. A
+// restored node reports the old log's key until its first leader starts the new log.
 func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logDescription, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {

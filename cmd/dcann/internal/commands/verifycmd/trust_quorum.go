@@ -29,12 +29,12 @@ const (
 		"other countries' logs. To require them, give this country a trust file of its own"
 )
 
-// fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the one that
-// the registry's voters use. It also returns a notice for the user, which may be empty.
+// fitQuorum returns a trust file that the registry's proofs can satisfy. The file's quorum is at least as strong as the quorum of
+// witnesses that the registry's voters require. fitQuorum also returns a notice for the user, which may be empty.
 //
-// What a node reports can only strengthen a file: fitQuorum adds the registry's witnesses to a file that has none, and changes no
-// other file. The exception is a file with several countries. It gets no witnesses, and so keeps a weaker quorum, because one
-// country's quorum would reject the other countries' proofs.
+// A node's report can only strengthen a file. fitQuorum adds the registry's witnesses to a file that has none, and changes no
+// other file. The exception is a file with several countries, which gets no witnesses and so keeps a weaker quorum. One country's
+// quorum would reject the other countries' proofs.
 func fitQuorum(file string, log logDescription) (fitted, notice string, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
@@ -96,8 +96,8 @@ type quorums struct {
 }
 
 // ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It combines
-// the witnesses chosen so far with each subset of the remaining ones. The two files may name a witness differently, so ownSigned
-// holds the chosen witnesses under the operator's names, and statedSigned holds them under the registry's.
+// the witnesses chosen so far with each subset of the remaining ones. The two files may name a witness differently. ownSigned
+// holds the chosen witnesses under the operator's names, and statedSigned holds them under the registry's names.
 func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
 	if q.stated.IsQuorum(statedSigned) {
 		return false

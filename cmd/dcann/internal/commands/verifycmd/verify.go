@@ -196,7 +196,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 		now = sealed
 	}
 	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
-	if err != nil { // newer bundles may prove events that b is too old to have, so retry without them
+	if err != nil { // b may be too old to contain events that newer bundles prove, so retry without those bundles
 		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
@@ -237,7 +237,7 @@ func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	if a.Origin == b.Origin && a.Size >= b.Size { // if b's log were larger, comparing them would need its tiles
+	if a.Origin == b.Origin && a.Size >= b.Size { // if b's log were larger, the comparison would need that log's tiles
 		return b.Extends(a.Checkpoint, nil)
 	}
 	if id := a.wholeHistoryID(); id != "" && id == b.wholeHistoryID() {

@@ -57,7 +57,7 @@ func watchLog(ctx context.Context, opts *watchOptions) error {
 // logOutput prints a registry's changes, and retracts any that a restore has lost.
 type logOutput struct {
 	session *program.Session
-	printed uint64 // the position after the last change printed, by this run or the one it resumes
+	printed uint64 // the position after the last printed change, even if an earlier run printed it
 }
 
 // parted tells the user to discard any changes printed after the given cursor, because the registry's log has lost them.

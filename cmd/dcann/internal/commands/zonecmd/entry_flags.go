@@ -61,7 +61,7 @@ func (k *keyFlags) apply(s *program.Session, entry *board.CountryChangeRequest) 
 	return nil
 }
 
-// dropKey adds one --drop-key value to entry.Drop. A key file does not show the key's role, so it is dropped both as an
+// dropKey adds one --drop-key value to entry.Drop. A key file does not show the key's role, so its key is dropped both as an
 // accreditation key and as a checkpoint key.
 func dropKey(s *program.Session, entry *board.CountryChangeRequest, arg, origin string) error {
 	forms := []string{input.TrimSpaceAndQuotes(arg)}
@@ -85,8 +85,8 @@ func dropKey(s *program.Session, entry *board.CountryChangeRequest, arg, origin 
 	return nil
 }
 
-// readKey reads a public key. It also returns the key in verifier format for the log with the given origin, or "" if the key
-// cannot sign a log.
+// readKey reads a public key. It also returns logKey, the same key in verifier format for the log with the given origin. logKey
+// is "" if the key cannot sign a log.
 func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey string, _ error) {
 	key, _, err := s.Keyring().ResolvePublicKey(arg)
 	if err != nil {

@@ -204,8 +204,8 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 	return c
 }
 
-// readCopies reads separately signed copies of a proposal, and returns the first copy with the signatures of all copies merged
-// into it. Signatures made for a different proposal do not count towards the threshold.
+// readCopies reads separately signed copies of a proposal. It merges all their signatures into the first copy, and returns that
+// copy. Signatures made for a different proposal do not count towards the threshold.
 func readCopies(paths []string) (p *board.Proposal, err error) {
 	if len(paths) == 0 {
 		return nil, errtag.Usagef("dcann zone publish expects the file of a proposal")

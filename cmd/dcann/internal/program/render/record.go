@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// shownRecord holds the displayed fields of a signed record. They are not verified, so a wallet builds its changes on the
+// shownRecord holds the displayed fields of a signed record. The fields are not verified. A wallet must base its changes on the
 // verified history instead (client.Replay).
 type shownRecord struct {
 	Rotation []jws.Multikey `json:"rotation"`

@@ -10,5 +10,5 @@ import (
 )
 
 // parts returns the faulty parts that the environment asks for. A binary for scripts/e2e/chaos differs from a normal one only in
-// this file and in package faulty.
+// this file and in the "faulty" package.
 func parts() node.Parts { return faulty.PartsFromEnv(os.Getenv) }

@@ -33,7 +33,7 @@ func ReadConfigFromFileOnly(path string) (node.Config, error) {
 	return s.Config, err
 }
 
-// InputFiles returns the files that a node reads according to configFile, which must be an absolute path.
+// InputFiles returns the files that a node with this configuration file reads. configFile must be an absolute path.
 func InputFiles(configFile string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	new(Settings).AddFlags(flags)
