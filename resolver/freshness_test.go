@@ -114,7 +114,7 @@ func TestCachedAnswerIsNotServedAfterClockIsSetBack(t *testing.T) {
 	f.wantInOutage(f.Alice, "not at all")
 }
 
-func TestQueryForRecordAloneSkipsForeignProviders(t *testing.T) {
+func TestRecordOnlyQuerySkipsForeignProviders(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	abroad := rogue.NewForCountry("xa")

@@ -109,7 +109,7 @@ func TestMismatchedOrStaleProgressFileIsDiscarded(t *testing.T) {
 
 // The resume window starts at the last result, so that a long run can be resumed. Attempts that add no result do not extend the
 // window.
-func TestNewResultPostponesExpiryOfProgressFile(t *testing.T) {
+func TestProgressFileDoesNotExpireWhileRowsAreAdded(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {
 		after    time.Duration

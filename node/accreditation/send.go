@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The values of Outcome.Result. A successful decline has the result Declined.
+// The values of Outcome.Result. Declined is not a failure: the clerk's decision to decline was carried out.
 const (
 	Accredited        = "accredited"
 	AlreadyAccredited = "already-accredited"

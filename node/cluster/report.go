@@ -131,7 +131,7 @@ func (f *follower) leaderSettings() []string {
 	return names
 }
 
-// handleReport stores a follower's report on the leader, and replies with the commit index.
+// handleReport runs on the leader. It stores a follower's report, and replies with the commit index.
 func (f *follower) handleReport(from string, r report.Report) (reportReply, error) {
 	if !f.raft.IsLeader() {
 		return reportReply{}, peerrpc.ErrNoLeader

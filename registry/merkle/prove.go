@@ -4,7 +4,7 @@ package merkle
 const (
 	proofEmpty   = 0 // the map is empty
 	proofPresent = 1 // the subject's opening follows
-	proofAbsent  = 2 // followed by the key and value of the subject at which the key's path ends
+	proofAbsent  = 2 // the lookup ends at another subject, whose key and value follow
 )
 
 // stepSize is the length of one step in a proof's path: a bit index and the sibling subtree's hash.

@@ -30,7 +30,7 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // has a country only while its log is followed without errors and has no pending pages
+	asOf     map[registry.Country]wire.Time // how fresh each country is; absent while following it fails or pages are pending
 }
 
 // page is the result of one Resolver.Changes call.

@@ -90,7 +90,8 @@ func (s *Site) WithEnv(env ...string) *Site {
 	return &other
 }
 
-// WithCommandPrefix returns a copy of the site, in the same directory, with prefix appended to its wrapper command.
+// WithCommandPrefix returns a copy of the site, in the same directory, that runs each command inside the given wrapper command.
+// Any wrapper that the site already has stays outermost.
 func (s *Site) WithCommandPrefix(prefix ...string) *Site {
 	other := s.WithEnv("PATH=" + os.Getenv("PATH")) // the wrapper may need PATH to run other programs
 	other.Prefix = slices.Concat(s.Prefix, prefix)
