@@ -55,7 +55,7 @@ func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 
 		path := wire.PathIdentifiers + string(vault.id)
 		before := path + "?versionId=" + string(vault.head)
-		for range 3 { // until the node has cached the document and the keyring
+		for range 3 { // repeat until the node has cached the document and the keyring
 			b.home.get(path)
 			b.home.get(before)
 		}

@@ -23,8 +23,9 @@ import (
 
 // eventPage is a run of rendered events. It is immutable, so any number of streams can write it.
 type eventPage struct {
-	text  []byte
-	next  wire.Cursor   // the next page begins after this cursor, which may point to a skipped seal
+	text []byte
+	// next is the cursor after which the next page begins. It may point to a seal that this page skipped.
+	next  wire.Cursor
 	count int           // the number of events
 	more  bool          // the page is full, so the log may have more events
 	end   uint64        // the end of the log when the page was rendered
@@ -115,7 +116,8 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	from := s.renderVersion()
 	end := s.state.NextLogPosition()
 	if page := s.cachedPage(want); page != nil {
-		s.Throttle.PauseIfOverloaded(began.Add(-page.took)) // count the time twice: sending a page costs about as much as rendering it
+		// Count the rendering time twice, because sending a page costs about as much as rendering it.
+		s.Throttle.PauseIfOverloaded(began.Add(-page.took))
 		return page, nil
 	}
 
@@ -228,7 +230,7 @@ func appendEventObject(dst []byte, e *state.LogEntry) ([]byte, error) {
 		return dst, nil
 	}
 	if e.Type == registry.EntryZone {
-		return append(lookup.AppendMemberName(dst, "zone"), e.Object...), nil // JSON already, unlike the objects below
+		return append(lookup.AppendMemberName(dst, "zone"), e.Object...), nil // a zone is already JSON and needs no parsing
 	}
 
 	msg, err := jws.Parse(e.Object, registry.MaxOperation)

@@ -25,7 +25,8 @@ func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	want, err := parseEventQuery(http.Header{}, q) // the headers of server-sent events do not apply
+	// Pass no headers, because only a stream of server-sent events uses them.
+	want, err := parseEventQuery(http.Header{}, q)
 	if err != nil {
 		return err
 	}

@@ -460,7 +460,7 @@ func TestLaggingStreamEndsWhenServerCloses(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		f.passports(300) // their events do not fit into one buffer
+		f.passports(300) // the events of these passports do not fit into one buffer
 		f.Close()
 		if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
 			t.Errorf("%d events after Close, of %d bytes, want one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))

@@ -75,7 +75,8 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	if err != nil {
 		t.Fatal(errors.Join(err, store.Close()))
 	}
-	t.Cleanup(func() { // runs after the server's shutdown, because requests read the state
+	// This cleanup must run after the server has shut down, because requests read the state.
+	t.Cleanup(func() {
 		if err := errors.Join(cl.Close(), store.Close()); err != nil {
 			t.Errorf("close: %v", err)
 		}

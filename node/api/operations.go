@@ -24,8 +24,8 @@ type writeHandlers struct {
 	*localState
 
 	// Two semaphores: a goroutine sends to the channel before its work, and receives from it afterwards.
-	lineTokens   chan struct{} // limits the operations in progress from all batch requests, which have one operation per line
-	bundleTokens chan struct{} // limits the long proof bundles that are verified at once; see submitWithBundle
+	lineTokens   chan struct{} // limits how many operations are in progress, across all batch requests
+	bundleTokens chan struct{} // limits how many long proof bundles are verified at once (see submitWithBundle)
 }
 
 func newWriteHandlers(local *localState) *writeHandlers {
@@ -199,7 +199,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 		// Only the signing time is wrong, and by so much that the leader is certain to reject the operation. Submitting it is
 		// therefore safe, and the client gets the leader's own error.
 		return s.cluster.Submit(ctx, op)
-	default: // it is invalid for a reason other than the time
+	default: // the operation is invalid for a reason other than its signing time
 		return state.Result{}, err
 	}
 	s.RejectionCounter("creations").Inc()

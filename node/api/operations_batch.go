@@ -129,7 +129,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 	var (
 		items   []*batchItem
 		order   = newLineOrder()
-		window  = make(chan struct{}, maxLinesPerBatch) // this batch's semaphore; all batches also share s.lineTokens
+		window  = make(chan struct{}, maxLinesPerBatch) // the semaphore of this batch alone (s.lineTokens limits all batches)
 		running sync.WaitGroup
 	)
 	defer running.Wait()
@@ -195,7 +195,8 @@ func batchLine(text []byte) ([]byte, error) {
 // parseLine parses a line's operation, and returns the preceding line for the same identifier, or nil.
 func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Operation, previous *batchItem, _ error) {
 	var id registry.ID
-	defer func() { previous = place(id) }() // runs even after a panic, because later lines wait for this call
+	// Call place even after a panic, because later lines wait for this call.
+	defer func() { previous = place(id) }()
 
 	object, err := s.parse(state.OperationCommand, raw)
 	if err != nil {

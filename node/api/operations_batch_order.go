@@ -7,8 +7,9 @@ import (
 // lineOrder finds, for each line of a batch, the preceding line with the same identifier. Lines are parsed in parallel, and a
 // line's identifier is known only after parsing. Each line therefore waits until the line before it has recorded its identifier.
 type lineOrder struct {
-	last   map[registry.ID]*batchItem // the latest line per identifier; lines access it in turn
-	placed chan struct{}              // closed when all lines so far have recorded their identifiers
+	// last holds the latest line for each identifier. Only one line at a time accesses it.
+	last   map[registry.ID]*batchItem
+	placed chan struct{} // closed when all lines so far have recorded their identifiers
 }
 
 // placeLine records a line's identifier, and returns the preceding line with that identifier, or nil. Call it exactly once.

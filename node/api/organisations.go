@@ -46,7 +46,8 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Throt
 	now := s.Now()
 	examined := 0
 	first := true
-	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
+	// Charge the client's rate limit even if the client has disconnected.
+	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, examined/wire.ScanCost) }()
 
 	for want.Limit = p.NextRenderStepSize(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextRenderStepSize() {
 		views, next, err := s.state.SearchOrganisations(want)

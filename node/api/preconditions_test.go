@@ -52,7 +52,7 @@ func TestConditionalRequestsFollowRFC9110(t *testing.T) {
 			{"GET", record, `If-None-Match: "a,b",,W/"c" , TAG`, 304},
 			{"GET", record, `If-None-Match: "a,*,b"`, 200}, // a comma may be part of a tag
 			{"GET", record, `If-None-Match: "a\", TAG`, 304},
-			{"GET", record, `If-None-Match: x, TAG`, 200}, // malformed header, so no tag matches
+			{"GET", record, `If-None-Match: x, TAG`, 200}, // the header is malformed, so no tag matches
 			{"GET", record, `If-Match: TAG| If-None-Match: TAG`, 304},
 			{"GET", record, `If-Match: "x"| If-None-Match: TAG`, 412}, // If-Match comes first
 			{"GET", record, `If-Modified-Since: Fri, 01 Jan 2100 00:00:00 GMT`, 200},
@@ -64,7 +64,7 @@ func TestConditionalRequestsFollowRFC9110(t *testing.T) {
 			{"POST", did, `If-Match: TAG`, 200},
 			{"POST", did, `If-Match: "x"`, 412},
 			{"POST", did, `If-None-Match: "x"`, 200},
-			{"POST", did, `If-None-Match: TAG`, 412}, // 304 is for GET and HEAD
+			{"POST", did, `If-None-Match: TAG`, 412}, // only GET and HEAD can get a 304
 			{"GET", wire.PathOpenAPI, `If-None-Match: TAG`, 304},
 			{"GET", wire.PathOpenAPI, `If-Match: "x"`, 412},
 

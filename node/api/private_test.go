@@ -88,7 +88,7 @@ func TestPrivateReadOmitsRemovedStrandsByDefault(t *testing.T) {
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, private := f.passportWithPrivateStrand()
-		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo the change
+		slices.Reverse(alice.rotation) // sign with the weaker key, so that the stronger key can undo the change
 		alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
 		request := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
 		for query, shown := range map[string]bool{"": false, "?earlier=true": true} {

@@ -121,7 +121,8 @@ func (s proofHandlers) tile(c *echo.Context) error {
 	if t.Width < fullWidth || !namesLog {
 		cacheControl = valuePartialTile
 	}
-	err = s.checkCaughtUp(r.Context(), func() (err error) { // the client's checkpoint may come from another node
+	// This node may need to catch up, because the client may have got its checkpoint from another node.
+	err = s.checkCaughtUp(r.Context(), func() (err error) {
 		body, err = s.state.Log().Tile(t)
 		if pending && errors.Is(err, registry.NotFound) {
 			body, err = s.state.Log().PendingTile(t)
@@ -269,7 +270,8 @@ func (s proofHandlers) bundle(
 
 	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.ThrottledPage) error {
 		read := 0
-		defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+		// Charge the client's rate limit even if the client has disconnected.
+		defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }()
 		b, err := prove(ctx, func() error {
 			read++
 			if read%lookup.EntriesPerRenderStep != 0 {

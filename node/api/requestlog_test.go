@@ -74,7 +74,8 @@ func TestWarningsAboutUnavailabilityAreRateLimited(t *testing.T) {
 		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = peerrpc.WrapAsPlannedStop(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
+		// The node logs no warning for a planned outage.
+		cl.bounded = peerrpc.WrapAsPlannedStop(registry.Errorf(registry.Unavailable, "the leader stops"))
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{

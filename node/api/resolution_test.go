@@ -432,7 +432,7 @@ func TestDIDURLCanSelectServiceOrFragment(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://vault.example/base/", "https://second.example/")
 		path := wire.PathIdentifiers + string(holder.id)
-		const base = "https://vault.example/base/s/a/" // the provider's first endpoint, and the strand's path
+		const base = "https://vault.example/base/s/a/" // the provider's first endpoint, followed by the strand's path
 
 		// The table maps a query to the redirect's target, or to "" if the reference points outside base and must be refused.
 		for q, want := range map[string]string{

@@ -40,7 +40,8 @@ func TestChangeFeedReportsUpdateOfWatchedRecord(t *testing.T) {
 		}
 
 		var line wire.ResolveLine
-		for _, query := range []string{"", "", "", "?after=" + first.Cursor} { // the first three fill the response cache
+		// The first three requests fill the response cache.
+		for _, query := range []string{"", "", "", "?after=" + first.Cursor} {
 			if err := wire.Decode(b.askResolver(t, wire.PathResolve+query, alice.id).body, &line); err != nil {
 				t.Fatal(err)
 			}

@@ -105,7 +105,7 @@ func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 		const backoff = true
 		b := startTwoCountries(t, noMissLimit, backoff)
 		var changed []*party
-		for range 150 { // exceeds the limit on concurrent fetches
+		for range 150 { // more passports than the resolver fetches concurrently
 			holder, _ := b.home.passport()
 			changed = append(changed, holder)
 		}

@@ -32,8 +32,8 @@ type twoCountries struct {
 	home, abroad, resolver *fixture
 	resolverAPI            *resolverserver.API
 	trust                  atomic.Pointer[proof.Trust]
-	failure                atomic.Value                     // a resolver.Kind: the error injected into lookups in the home country
-	ahead                  atomic.Int64                     // how far the resolver's clock is ahead
+	failure                atomic.Value                     // holds the resolver.Kind with which home-country lookups fail
+	ahead                  atomic.Int64                     // how far the resolver's clock is ahead, in nanoseconds
 	homeSuspended          atomic.Bool                      // if set, the resolver searches the other countries
 	firstSearched          atomic.Pointer[registry.Country] // the first country searched while homeSuspended is set
 	delay                  atomic.Int64                     // delay of each lookup, in nanoseconds

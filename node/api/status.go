@@ -34,7 +34,9 @@ func (s statusHandlers) registry(c *echo.Context) error {
 	}
 
 	s.AsOf().SetHeaders(c.Response().Header())
-	restorePending := s.restorePending() // read first, so that false is never paired with the log from before a restore
+	// Read restorePending before the log. Otherwise the response could report that no restore is pending, but describe the log
+	// from before the restore.
+	restorePending := s.restorePending()
 	var timeline *wire.Timeline
 	if i := s.state.Timelines().Current(); i.Number > 0 {
 		timeline = &wire.Timeline{Epoch: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}

@@ -43,7 +43,7 @@ func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		events := wire.EventsPath(wire.Cursor{}, 0, false)
-		forged := p.sign(nil).Bytes() // rejected as soon as it gets a token
+		forged := p.sign(nil).Bytes() // the server rejects this operation as soon as the request gets a token
 		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
 
 		// Each row has a semaphore, a request that needs one of its tokens, and the response status once the request gets a

@@ -201,14 +201,15 @@ func TestSubmittedStatementsAreValidated(t *testing.T) {
 // faultyCluster wraps a Cluster, so that a test can inject errors and delays.
 type faultyCluster struct {
 	Cluster
-	bounded, read, wait, ready error                 // the results of CheckBoundedRead, ReadIndex, WaitIndex and Ready
-	cutOff                     atomic.Bool           // makes CheckBoundedRead fail; may change while requests are served
-	fault                      error                 // the error of every write
-	onReadIndex                func()                // called during ReadIndex
-	onWait                     func(context.Context) // called with the context of ReadIndex, WaitIndex and Submit
-	staleness                  func() (time.Duration, bool)
-	submit                     func() (state.Result, error)
-	delay                      time.Duration // delays Submit, unless its context ends earlier
+	bounded, read, wait, ready error // the results of CheckBoundedRead, ReadIndex, WaitIndex and Ready
+	// cutOff makes CheckBoundedRead fail. A test may change it while requests are being served.
+	cutOff      atomic.Bool
+	fault       error                 // the error of every write
+	onReadIndex func()                // called during ReadIndex
+	onWait      func(context.Context) // called with the context of ReadIndex, WaitIndex and Submit
+	staleness   func() (time.Duration, bool)
+	submit      func() (state.Result, error)
+	delay       time.Duration // how long Submit waits, unless Submit's context ends earlier
 }
 
 func (c *faultyCluster) CheckBoundedRead() error {

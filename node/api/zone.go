@@ -44,7 +44,7 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 	w.Header()["Content-Type"] = lookup.ValueJSON
 	w.Header()["Cache-Control"] = lookup.ValueNoStore
 
-	chunk := make([]byte, lookup.RequestBytes/2) // fits into the memory that every request reserves
+	chunk := make([]byte, lookup.RequestBytes/2) // the chunk fits into the memory that every request reserves
 	for {
 		n, err := f.Read(chunk)
 		if err == io.EOF {

@@ -32,14 +32,14 @@ const (
 // ChangeFileHeader describes a change file.
 type ChangeFileHeader struct {
 	Country string `json:"country"`
-	Node    string `json:"node"`    // name of the node that made it
-	Version string `json:"version"` // version of the release that made it
+	Node    string `json:"node"`    // name of the node that wrote the file
+	Version string `json:"version"` // version of the release that wrote the file
 
 	// Timeline is the random ID, in hexadecimal, of the timeline that the Raft indexes belong to. It is needed because indexes
 	// repeat in other registries and after a restore.
 	Timeline string `json:"incarnation"`
 
-	After     uint64    `json:"after"`     // the file applies on top of a state at this Raft index
+	After     uint64    `json:"after"`     // the Raft index of the state to which the file's entries apply
 	Index     uint64    `json:"index"`     // Raft index of the last entry, or After if there are no entries
 	Term      uint64    `json:"term"`      // Raft term at Index
 	StateHash string    `json:"stateHash"` // the state hash at Index, in hexadecimal
@@ -64,7 +64,8 @@ func WriteChangeFile(w io.Writer, h ChangeFileHeader, entries iter.Seq2[state.En
 	}
 
 	sum := sha256.New()
-	out := bufio.NewWriterSize(io.MultiWriter(w, sum), chunk) // errors are sticky, so checking a later write suffices
+	// After an error, a bufio.Writer fails every later write, so it is enough to check a later one.
+	out := bufio.NewWriterSize(io.MultiWriter(w, sum), chunk)
 	_, _ = out.WriteString(changesMagic)
 	if err := writeBlock(out, text); err != nil {
 		return err

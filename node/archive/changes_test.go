@@ -57,7 +57,7 @@ func TestReadChangesRejectsDamagedFile(t *testing.T) {
 	whole := encodeChanges(t, sampleEntries...)
 	bad := [][]byte{
 		append(slices.Clone(whole), 0),                                         // a trailing byte
-		encodeChanges(t, sampleEntries[0]),                                     // ends before the header's index
+		encodeChanges(t, sampleEntries[0]),                                     // this file ends before it reaches the index in its header
 		encodeChanges(t, sampleEntries[0], sampleEntries[0], sampleEntries[1]), // a repeated entry
 	}
 

@@ -43,8 +43,8 @@ type Header struct {
 	// Kind is free text of at most MaxKindLen bytes. The registry writes "backup", or "checkpoint" for a Raft snapshot.
 	Kind               string    `json:"kind"`
 	Country            string    `json:"country"`
-	Node               string    `json:"node"`          // name of the node that made it
-	Version            string    `json:"version"`       // version of the release that made it
+	Node               string    `json:"node"`          // name of the node that wrote the archive
+	Version            string    `json:"version"`       // version of the release that wrote the archive
 	ClusterVersion     uint32    `json:"level"`         // cluster version of the archived state
 	Index              uint64    `json:"index"`         // Raft index of the last applied entry
 	Term               uint64    `json:"term"`          // Raft term of that entry
@@ -63,7 +63,7 @@ type Header struct {
 	// if there is none.
 	Published string `json:"published,omitzero"`
 
-	Files []File `json:"files"` // sorted by name; set by NewSourceDir
+	Files []File `json:"files"` // NewSourceDir fills this list, sorted by name
 }
 
 // unknownAge represents a zero Header.AsOf in the JSON. The zero time itself is unsuitable: the encoder would omit it, so the
@@ -71,7 +71,7 @@ type Header struct {
 var unknownAge = time.Unix(0, 0).UTC()
 
 type File struct {
-	Name string `json:"name"` // [A-Za-z0-9._-]{1,128}, neither "." nor ".."
+	Name string `json:"name"` // matches [A-Za-z0-9._-]{1,128}, and is neither "." nor ".."
 	Size int64  `json:"size"` // bytes
 }
 
@@ -202,7 +202,7 @@ func decodeHeader(text, sum []byte) (Header, error) {
 
 	var h Header
 	err := json.Unmarshal(text, &h, json.RejectUnknownMembers(true))
-	if errors.Is(err, json.ErrUnknownName) { // the checksum matched, so this is not corruption
+	if errors.Is(err, json.ErrUnknownName) { // the checksum matched, so the unknown name is not caused by corruption
 		detail := fmt.Sprintf("the archive is from a newer release, so upgrade dcann: its header: %v", err)
 		return Header{}, intactError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
 	}

@@ -32,7 +32,8 @@ type ReceiveLimits struct {
 // that the limits were exceeded.
 func Receive(fs vfs.FS, r io.Reader, dir string, limit ReceiveLimits, progress func(done, total int64)) (Header, error) {
 	rec := NewReceiver(fs, dir, limit, progress)
-	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk)) // the wrapper hides WriteTo, so the buffer is used
+	// The wrapper hides r's WriteTo method, so that CopyBuffer uses the buffer.
+	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk))
 	if err != nil {
 		rec.Abort()
 		if rec.err == nil {
@@ -50,16 +51,16 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit ReceiveLimits, progress f
 // header or a checksum. The handler of each complete field sets up the next step.
 type Receiver struct {
 	fs           vfs.FS
-	dir, tempDir string // the destination, and the temporary directory that is renamed to it
+	dir, tempDir string // tempDir is renamed to dir, the destination
 	limit        ReceiveLimits
 	progress     func(done, total int64)
 	reported     int64 // the value of "done" at the last progress report
 
-	field  []byte                   // the bytes of the current field so far
+	field  []byte                   // the bytes of the current field that have been received so far
 	need   int                      // full length of the current field; 0 if no field is being collected
 	start  int64                    // offset at which the current field or file begins
 	next   func(field []byte) error // handler of the current field
-	ending bool                     // the current field is the final checksum, which does not cover itself
+	ending bool                     // the current field is the final checksum, whose own bytes are not hashed
 
 	text   []byte // JSON of the header
 	header Header
@@ -376,7 +377,7 @@ func (r *Receiver) fail(err error) {
 
 func (r *Receiver) remove() (err error) {
 	if r.file != nil {
-		_ = r.file.Close() // the file is removed anyway
+		_ = r.file.Close() // a Close error does not matter, because the file is about to be removed
 		r.file = nil
 	}
 	if r.made {

@@ -62,7 +62,8 @@ func (s *SourceDir) Size() int64 { return s.size }
 // WriteTo implements io.WriterTo. After an error, the output is not a usable archive.
 func (s *SourceDir) WriteTo(w io.Writer) (int64, error) {
 	r := s.Reader()
-	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, make([]byte, chunk)) // the wrapper hides ReadFrom, so the buffer is used
+	// The wrapper hides w's ReadFrom method, so that CopyBuffer uses the buffer.
+	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, make([]byte, chunk))
 	return n, errors.Join(err, r.Close())
 }
 
@@ -80,7 +81,7 @@ type reader struct {
 	next        int       // index of the current file in header.Files
 	file        vfs.File  // the current file, or nil if it is not open yet
 	left        int64     // bytes of the current file still to read
-	archiveHash hash.Hash // of the whole stream so far, including the bytes in "pending"
+	archiveHash hash.Hash // hash of the whole stream so far, including the bytes in "pending"
 	fileHash    hash.Hash // of the current file
 	ended       bool      // the final checksum has been queued in "pending"
 	err         error

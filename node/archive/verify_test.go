@@ -23,7 +23,7 @@ func TestVerifyAcceptsOnlyIntactArchive(t *testing.T) {
 		t.Errorf("header %+v, want %+v", got, want)
 	}
 
-	for i := 0; i < len(whole); i += 13 { // a sample; TestReceiveDetectsEveryAlteredByte tries every byte
+	for i := 0; i < len(whole); i += 13 { // tries a sample of the bytes (TestReceiveDetectsEveryAlteredByte tries all)
 		altered := bytes.Clone(whole)
 		altered[i] ^= 1
 		for what, damaged := range map[string][]byte{"cut": whole[:i], "altered": altered} {

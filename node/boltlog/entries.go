@@ -93,7 +93,7 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 
 	switch {
 	case errors.Is(err, berrors.ErrDatabaseNotOpen), errors.Is(err, berrors.ErrInvalidMapping):
-		return err // the database is closed or unusable, which says nothing about the file's content
+		return err // the database is closed or unusable, but the file may be intact
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:

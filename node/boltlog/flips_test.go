@@ -128,7 +128,7 @@ func (c *corruptor) used() int { return len(bytes.TrimRight(c.whole, "\x00")) }
 // setByte checks a copy of the file in which one byte is changed.
 func (c *corruptor) setByte(at int, to byte) {
 	c.count++
-	corrupted := filepath.Join(c.dir, fmt.Sprint(c.count)) // a new file each time: Bolt may keep one open
+	corrupted := filepath.Join(c.dir, fmt.Sprint(c.count)) // use a new file, because Bolt may keep an earlier one open
 	defer os.Remove(corrupted)
 	b := bytes.Clone(c.whole)
 	b[at] = to
@@ -164,7 +164,7 @@ func flipBits(t *testing.T, oneIn int) {
 			t.Parallel()
 			c := newCorruptor(t, path)
 			rng := rand.New(rand.NewPCG(1, 2))
-			const heads = 48 // the header of a page, and the positions of its first elements
+			const heads = 48 // the bytes that hold a page's header and the positions of its first elements
 			var written []int
 			for at := range c.used() {
 				if at%c.page < heads && at%oneIn == 0 {
@@ -244,7 +244,7 @@ func TestCorruptPagePointerIsDetected(t *testing.T) {
 			at := element + 8
 			if e := c.whole[element:]; kind == leafPage && native.Uint32(e) == 0 {
 				continue
-			} else if kind == leafPage { // a bucket, whose value begins with its root's page number
+			} else if kind == leafPage { // the element is a bucket, and its value begins with the bucket's root page number
 				at = element + int(native.Uint32(e[4:])+native.Uint32(e[8:]))
 			}
 			for other := range byte(head.pages) {
@@ -272,7 +272,8 @@ func TestBitFlipInBoundaryKeyIsDetected(t *testing.T) {
 			must(t, db.StoreLog(&raft.Log{Index: i, Term: 1}))
 		}
 		must(t, db.Close())
-		const entry = "\x86\xaaAppendedAt" // the start of every encoded entry, which directly follows its key
+		// Every encoded entry begins with these bytes. In the file, an entry directly follows its key.
+		const entry = "\x86\xaaAppendedAt"
 		replaceIn(t, db.Path(), string(bigEndian(tt.from))+entry, string(bigEndian(tt.to))+entry)
 		if _, err := Open(db.Path(), unsynced(0)); !IsDamageError(err) {
 			t.Errorf("%+v: got %v, want damage", tt, err)
@@ -299,7 +300,8 @@ func TestWritesFailAfterLastEntryIsLost(t *testing.T) {
 	db, err := Open(sampleLog(t, 4), unsynced(0))
 	must(t, err)
 	defer db.Close()
-	must(t, db.store.DeleteRange(13, 13)) // bypasses this package's bookkeeping; 13 is the last entry
+	// Delete the last entry, 13, without this package's bookkeeping.
+	must(t, db.store.DeleteRange(13, 13))
 	if err := db.GetLog(13, new(raft.Log)); !IsDamageError(err) {
 		t.Errorf("reading the last entry: got %v, want damage", err)
 	}

@@ -59,7 +59,8 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	checksumsFrom := binary.BigEndian.Uint64(summary[24:])
 	wantSum := binary.BigEndian.Uint32(summary[32:])
 
-	if transaction != uint64(tx.ID()) { // stale summary: a release without summaries was the file's last writer
+	// The summary is stale if the file was last written by a release that keeps no summaries.
+	if transaction != uint64(tx.ID()) {
 		return r, nil
 	}
 	if wantSum != sum {

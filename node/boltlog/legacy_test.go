@@ -48,7 +48,7 @@ func TestLogWithLegacyChecksumsIsReadable(t *testing.T) {
 
 	// The values are in hex: 6e32 is "n2".
 	want := []string{"CurrentTerm 0000000000000004 <nil>", "LastVoteTerm 0000000000000004 <nil>", "LastVoteCand 6e32 <nil>"}
-	for range 2 { // before and after it was migrated
+	for range 2 { // read the log before and after its migration
 		var h logContents
 		must(t, h.read(path))
 		if h.First != 3 || h.Last != 6 || string(h.Entries[3].Data) != "of an earlier release" || !slices.Equal(h.Values[:3], want) {

@@ -23,7 +23,7 @@ import (
 type pageChecker struct {
 	file io.ReaderAt
 	size uint64 // size of a page in bytes
-	seen []bool // by page number: the page has been reached
+	seen []bool // seen[n] is true once the check has reached page n
 
 	// path holds a buffer for each level of the tree, from the root down to the current page. The buffers are reused.
 	path  [][]byte
@@ -135,7 +135,7 @@ func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	if _, err := f.ReadAt(b, at+pageHeader); err != nil {
 		return h, err
 	}
-	const summed = 56 // the checksum covers this many bytes, and follows them
+	const summed = 56 // the number of bytes that precede the checksum and are covered by it
 	sum := fnv.New64a()
 	_, _ = sum.Write(b[:summed])
 	if native.Uint64(b[summed:]) != sum.Sum64() {
@@ -164,7 +164,8 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 		p.path[p.depth-1] = b
 		err = p.page(b, from, to)
 	}
-	isRoot := from == nil && to == nil // only a bucket's root page has no bounds, so errors are wrapped once, at the root
+	// Only a bucket's root page has no bounds. Wrap an error only at that page, and not at every level of the tree.
+	isRoot := from == nil && to == nil
 	if err != nil && isRoot {
 		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)
 	}
@@ -264,7 +265,7 @@ func (p *pageChecker) page(b, from, to []byte) error {
 
 // element locates one key and its value in a page.
 type element struct {
-	keyOffset          uint64 // from the start of the page
+	keyOffset          uint64 // the key's offset from the start of the page
 	keySize, valueSize uint64 // a branch page has no values
 	isBucket           bool   // the value is a nested bucket
 }

@@ -71,9 +71,10 @@ type Monitor struct {
 
 // savedState is the part of a Monitor's state that is stored on disk, and so survives a restart.
 type savedState struct {
-	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
-	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime when it was last known to be correct; nil if unknown
-	Right  registry.Millis `json:"right"`            // what the wall clock showed when it was last known to be correct
+	Boot string `json:"boot"` // boot ID when the clock was last known to be correct
+	// Offset is the wall clock minus the uptime, measured when the clock was last known to be correct. It is nil if unknown.
+	Offset *time.Duration  `json:"offset,omitempty"`
+	Right  registry.Millis `json:"right"` // what the wall clock showed when it was last known to be correct
 
 	// Behind is how far the clock lagged the last entry at the time of the clock's confirmation. The clock may stay that far
 	// behind.
@@ -160,7 +161,7 @@ const retryAfter = 10 * time.Second
 
 // read returns the wall clock, and its offset from the uptime. The offset changes when the wall clock is stepped.
 func (w *Monitor) read() (now time.Time, offset time.Duration) {
-	now = w.clocks.Now().Round(0) // strips the monotonic reading, which would hide a step
+	now = w.clocks.Now().Round(0) // Round(0) strips the monotonic reading, which would hide a clock step
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
 

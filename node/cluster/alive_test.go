@@ -157,7 +157,8 @@ func TestLivenessCheckPassesDespiteWrongClock(t *testing.T) {
 
 		f.waitSettled()
 		f.mustBeAlive()
-		clocks["n1"].asleep.Store(-int64(time.Minute)) // slow since boot, so only peers can detect it
+		// The clock has been slow since boot, so only the peers can detect the error.
+		clocks["n1"].asleep.Store(-int64(time.Minute))
 		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.Fault() != nil })
 		f.mustBeAlive()
 

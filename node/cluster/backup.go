@@ -72,7 +72,8 @@ func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
 
 	err := c.reads.ReadIndex(ctx)
 	if err != nil && c.self.IsSoleVoter() && c.life.Err() == nil {
-		return nil // this is the only voter, so its state has every acknowledged write, even if it cannot write
+		// This node is the only voter, so its state contains every acknowledged write, even if the node cannot write now.
+		return nil
 	}
 	return err
 }

@@ -94,9 +94,9 @@ func CheckNoNewerBackups(dir, nodeName string, backupNames []string, uptime *las
 // backupCheck tracks the comparison of this node's data with its backups. The zero value means that the check has passed.
 type backupCheck struct {
 	running chan struct{}       // closed when the startup check ends; nil if there is no such check
-	wasSole bool                // the node was the only voter at its start
-	logEnd  uint64              // the index of the last entry that the node had at its start
-	behind  lifecycle.LastError // why the node is on hold, if it is
+	wasSole bool                // this node was the only voter when it started
+	logEnd  uint64              // the index of this node's last entry when it started
+	behind  lifecycle.LastError // why the node must not write or sign, if that is the case
 
 	mu    sync.Mutex
 	later laterBackups
@@ -146,7 +146,7 @@ func (c *Cluster) startBackupCheck(logEnd uint64, takesPart bool) {
 	case c.cfg.Runs == nil || c.cfg.Replica || logEnd == publish.FirstConfigurationIndex:
 	case takesPart && !b.wasSole:
 		// A leader has admitted the node as a nonvoter, so nothing depends on the entries that it acknowledged earlier.
-		_ = c.overruleBackups() // on failure, the next start just requests admission again
+		_ = c.overruleBackups() // if this call fails, the node requests admission again at its next start
 	case c.cfg.ListBackups != nil || len(b.later.Found) > 0:
 		b.running = make(chan struct{})
 		c.life.Go(c.compareAtStart)
@@ -226,7 +226,7 @@ func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.FileWith
 
 	b.behind.Set(why)
 	c.cfg.event(event.OutdatedData, why.Error(), "member", c.cfg.Name, "index", slices.Max(b.later.Found))
-	_ = c.saveLaterBackups(b.later) // on failure, the next start relies on the backup list alone
+	_ = c.saveLaterBackups(b.later) // if saving fails, the next start relies on the backup list alone
 }
 
 // listBackups calls Config.ListBackups, if it is set.

@@ -219,7 +219,7 @@ func TestRollbackCheckAcceptsIntactVoter(t *testing.T) {
 		},
 		"a drill while it ran": func(f *backedUpFleet) {
 			f.backUp("n2", 1000)
-			f.server("n2").node().PutOnHoldIfBehindBackups(nil) // as each backup job does
+			f.server("n2").node().PutOnHoldIfBehindBackups(nil) // each backup job makes this call
 		},
 		"an unreachable bucket": func(f *backedUpFleet) {
 			f.setListError(errors.New("connection refused"))

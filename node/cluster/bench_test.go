@@ -91,7 +91,8 @@ func BenchmarkApply(b *testing.B) {
 	if err := n.Close(); err != nil {
 		b.Fatal(err)
 	}
-	index, _ := n.st.AppliedIndexAndTerm() // read after Close, because a running node may apply its own entries
+	// Read the index after Close, because a running node may apply entries of its own.
+	index, _ := n.st.AppliedIndexAndTerm()
 
 	var entries []state.Entry
 	for i := 0; i < len(ops); i += 64 {

@@ -42,7 +42,8 @@ func TestComparisonOfStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write reuses the index of the foreign entry on s
+		// The first of these writes gets the Raft index at which s has applied the foreign entry.
+		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		f.waitSettled()
 		report := f.checkUntilAllAnswer(false)

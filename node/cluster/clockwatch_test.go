@@ -380,7 +380,8 @@ func TestNodeWarnsIfClockIsBehindRegistryTime(t *testing.T) {
 		if n.RegistryTimeAheadBy() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
 			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.RegistryTimeAheadBy(), n.Ready())
 		}
-		if times := operator.count(" ahead of the clock"); times != 2 { // the "not ahead" message matches too
+		// Expect two matches: the warning, and the "not ahead" message.
+		if times := operator.count(" ahead of the clock"); times != 2 {
 			t.Errorf("it said %d times that registry time is ahead, want once: %q", times, operator.all)
 		}
 	})
@@ -404,8 +405,8 @@ func TestWritesContinueAfterEachVMIsPaused(t *testing.T) {
 
 		for _, s := range f.servers {
 			m := machines[s.name]
-			m.ahead.Store(int64(30 * time.Second))   // The wall clock is correct,
-			m.asleep.Store(-int64(30 * time.Second)) // but the uptime omits the pause.
+			m.ahead.Store(int64(30 * time.Second))   // correct the wall clock after the pause
+			m.asleep.Store(-int64(30 * time.Second)) // the uptime does not include the pause
 			testkit.Eventually(t, s.name+" continues", func() bool { return s.node().Ready() == nil })
 		}
 		_, op := newPassport()

@@ -32,7 +32,8 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		})
 
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write reuses the index of the foreign entry on s
+		// The first of these writes gets the Raft index at which s has applied the foreign entry.
+		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
@@ -112,7 +113,8 @@ func TestDivergedNodesKeepRunningIfNoMajorityAgrees(t *testing.T) {
 		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		f.waitSettled()
-		f.server(third).halt()                                      // leaves one node with each state
+		// The two remaining nodes have different states.
+		f.server(third).halt()
 		testkit.Eventually(t, "the operator is told", func() bool { // retry, because a comparison may time out
 			f.leader().comparer.CompareOnce(t.Context())
 			return messages.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
@@ -146,7 +148,8 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 			return err
 		}
 
-		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // every copy, even in free pages
+		// Corrupt every copy, including those in free pages.
+		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) {
 			at += len(checksum) - 1
 			text[at] ^= 1
 			_, err = f.WriteAt(text[at:at+1], int64(at))
@@ -181,7 +184,7 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		index := leader.AppliedIndex() + 1
 		all := f.createPassports(leader.cfg.Name, 3)
-		for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
+		for range logCacheEntries { // push the entry out of the cache, so that the leader reads it from disk
 			testkit.Eventually(t, "one more entry", func() bool {
 				_, err := f.leader().leadership.AppendTick(timeoutContext(t))
 				return err == nil
@@ -318,9 +321,9 @@ func TestCorruptRaftEntryPreventsStartup(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })
 		p, op := newPassport()
 		n.mustSubmit(t, op)
-		n.waitIdle(t) // so that nothing is written while the files are copied
+		n.waitIdle(t) // an idle node writes nothing while its files are copied
 		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // the same files that kill -9 would leave
+		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // the copy has the files that "kill -9" would leave
 			t.Fatal(err)
 		}
 

@@ -16,7 +16,7 @@ import (
 type watchedNet struct {
 	peerrpc.Network
 	mu        sync.Mutex
-	asked     map[string]int // calls sent, by voter, including those in flight
+	asked     map[string]int // the number of calls sent to each voter, including calls in flight
 	open      map[string]int
 	maxOpen   int // the most calls that were ever in flight to one voter
 	answered  int

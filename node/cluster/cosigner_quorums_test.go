@@ -70,7 +70,7 @@ func TestUnreachableAuditorDelaysOnlyOneCheckpoint(t *testing.T) {
 						t.Errorf("got the cosigners %v after %s, want the own witness within %s", signers, took, limit)
 					}
 				}
-				const usual = 1500 * time.Millisecond // the wait for the next seal
+				const usual = 1500 * time.Millisecond // the usual wait for the next seal
 				mustPublishWithin(2 * usual)
 
 				ws.servers[zoneAuditor].SetHandlerFunc(c.auditor)

@@ -251,7 +251,7 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 		testkit.Eventually(t, "the operator is told of the loss",
 			func() bool { return again.messages.count("a checkpoint that this log lacks") > 0 })
 
-		for range 3 { // each new seal shows that the node has tried to publish the previous one
+		for range 3 { // a new seal shows that the node has tried to publish the previous seal
 			for range 10 {
 				_, op := newPassport()
 				n.mustSubmit(t, op)

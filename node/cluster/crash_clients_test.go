@@ -20,10 +20,12 @@ import (
 // The clients of the crash simulation (see TestCrashCluster) read and write passports, and record each outcome for
 // the linearizability check.
 const (
-	clientCount    = 5
-	openSubjects   = 4  // passports in use at a time
-	subjectEvents  = 60 // a passport is retired after this many events, to keep its check cheap
-	subjectUnknown = 8  // or after this many unknown outcomes; each may double the check's cost
+	clientCount  = 5
+	openSubjects = 4 // passports in use at a time
+	// A passport is retired after subjectEvents events, so that its history stays cheap to check.
+	subjectEvents = 60
+	// A passport is also retired after subjectUnknown unknown outcomes, because each may double the cost of the check.
+	subjectUnknown = 8
 	clientTimeout  = 400 * time.Millisecond
 	clientPause    = 40 * time.Millisecond // the longest pause between a client's requests
 )
@@ -34,7 +36,7 @@ type subject struct {
 	mu      sync.Mutex
 	trace   history.PassportHistory
 	ops     []*registry.Operation // every operation signed so far
-	head    *registry.Operation   // the newest operation seen to be accepted, or nil
+	head    *registry.Operation   // the newest operation that is known to have been accepted, or nil
 	indexes []uint64              // Raft indexes of acknowledged operations
 	unknown int
 }

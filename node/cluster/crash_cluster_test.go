@@ -43,7 +43,7 @@ type simulation struct {
 	background   sync.WaitGroup // operators' commands and extra clients
 	joining      atomic.Bool    // an operator is adding a removed member back
 	injecting    atomic.Bool
-	crashHints   chan string  // servers that are in a critical step, and so worth crashing now
+	crashHints   chan string  // receives servers that are in a critical step, which is a good time to crash them
 	powered      chan *server // servers whose power is back
 	counts       *counts
 
@@ -66,7 +66,7 @@ func (c *counts) String() string {
 
 // bug is a seeded bug: a safety check that is disabled on all nodes of a simulation.
 type bug struct {
-	change   func(*Config) // disables the check; may be nil
+	change   func(*Config) // if not nil, changes the configuration to disable the check
 	unsynced bool          // if set, a power failure loses the last appends to the Raft log
 }
 

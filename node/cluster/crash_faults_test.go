@@ -53,7 +53,7 @@ func (sim *simulation) injectFaults(d time.Duration) {
 	}
 
 	sim.injecting.Store(false)
-	synctest.Wait() // onRPC may be about to cut a link
+	synctest.Wait() // let onRPC finish, because it may be about to cut a link
 	sim.log.note("the faults stop")
 	sim.net.clearFaults()
 }
@@ -213,7 +213,7 @@ func (sim *simulation) cutSomeLogs() {
 		sim.background.Go(func() {
 			n.use(func() {
 				if flush {
-					_ = n.st.Flush() // fails only on a disk error; a later flush retries
+					_ = n.st.Flush() // Flush fails only on a disk error, and a later flush tries again
 					return
 				}
 				_ = n.cutLog(keep) // fails if there is nothing to cut, or the node has just exited
@@ -261,7 +261,8 @@ func (sim *simulation) transfer() {
 		n.use(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			defer cancel()
-			_ = n.TransferLeadership(ctx, to.name) // the cluster must survive whether or not this succeeds
+			// The cluster must survive whether or not the transfer succeeds.
+			_ = n.TransferLeadership(ctx, to.name)
 		})
 	})
 	sim.raceOldAndNewLeader(sim.server(n.cfg.Name), to)

@@ -74,7 +74,8 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 			f.mustHavePassports(behind.name, all...)
 
 			mu.Lock()
-			installed := opened[behind.name] - before - 1 // starting the node accounts for one open
+			// Subtract the one time that the node opens its state at startup.
+			installed := opened[behind.name] - before - 1
 			mu.Unlock()
 			if installed != 1 {
 				t.Errorf("the snapshot was installed %d times, want 1", installed)

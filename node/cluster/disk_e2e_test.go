@@ -261,7 +261,7 @@ func TestStartingNodeWaitsIfDiskIsFull(t *testing.T) {
 
 // An idle node, which writes nothing, must also detect that its disk hangs.
 func TestIdleNodeIsNotAliveWhileDiskHangs(t *testing.T) {
-	t.Parallel() // not in a bubble, whose clock stops during a system call
+	t.Parallel() // this test uses no synctest bubble, because a bubble's clock stops during a system call
 	n := start(t, t.TempDir(), onRealDisk)
 	n.waitIdle(t)
 

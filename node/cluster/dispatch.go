@@ -110,7 +110,8 @@ func (c *Cluster) mayCall(from, method string) bool {
 	case peerrpc.MethodHello:
 		return true // any node needs the hello RPC to discover the cluster
 	case peerrpc.MethodAdmit:
-		return !c.isUnlistedFormerMember(from) // the reply tells a new node that an operator must add it
+		// A new node may call this method, because the reply tells it that an operator must add it.
+		return !c.isUnlistedFormerMember(from)
 	case peerrpc.MethodConfirmLeadership, peerrpc.MethodOfferSnapshot:
 		return c.others.IsPresumedMember(from) // the caller may be a leader that is not yet in this node's configuration
 	}

@@ -271,7 +271,7 @@ func TestEarlyElectionDoesNotCauseStaleReads(t *testing.T) {
 // An unhealthy follower votes in an early election. It becomes a candidate only after its usual delay, even if no other node can
 // win.
 func TestUnhealthyNodeDoesNotCampaignInEarlyElection(t *testing.T) {
-	var hosts sync.Map // *host, by the node's directory
+	var hosts sync.Map // maps each node's directory to its *host
 	onHost := func(_ string, c *Config) {
 		h := new(host)
 		hosts.Store(c.Dir, h)

@@ -84,7 +84,7 @@ func (l *leadership) establish() {
 // correct. With a wrong clock, this node proposes nothing, and handover.StepDownController looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
-		if l.clocks.Warning(health.CheckAsLeader) != nil { // a local sign of a wrong clock, such as a step
+		if l.clocks.Warning(health.CheckAsLeader) != nil { // this node has itself noticed a clock fault, such as a step
 			return false
 		}
 
@@ -121,7 +121,9 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap means a process pause, and adds only maxGap to the time waited
+		// A gap between two checks that exceeds maxGap means that the process was paused. Only maxGap of such a gap counts as
+		// waiting time.
+		maxGap := 2 * l.cfg.ElectionTimeout
 		if waited.UpdateElapsed(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}

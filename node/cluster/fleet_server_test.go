@@ -26,8 +26,8 @@ type server struct {
 	replica bool
 
 	mu      sync.Mutex
-	dir     string // holds the Raft log, and the state too if fs is nil
-	fs      vfs.FS // holds the state; nil means the real disk
+	dir     string // the directory of the Raft log, and also of the state if fs is nil
+	fs      vfs.FS // the file system of the state, or nil for the real disk
 	up      bool   // true between s.start and s.halt
 	now     *node  // the running node, or nil
 	last    error  // why the last node exited or failed to open
@@ -118,7 +118,7 @@ func (s *server) config(dir string) Config {
 	}
 
 	// Most tests bootstrap a new cluster, so the founders need not wait for a hello from an existing cluster.
-	cfg.FoundingWait = 1 // one nanosecond; 0 would mean the default
+	cfg.FoundingWait = 1 // wait one nanosecond, because 0 would select the default
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
 	}

@@ -284,7 +284,7 @@ func (f *fleet) makeLeader(name string) *node {
 	testkit.Eventually(f.t, name+" leads", func() bool {
 		n := f.leader()
 		if n.cfg.Name != name {
-			_ = n.TransferLeadership(timeoutContext(f.t), name) // fails until that node has caught up
+			_ = n.TransferLeadership(timeoutContext(f.t), name) // the transfer fails until the target node has caught up
 		}
 		return n.cfg.Name == name
 	})

@@ -53,7 +53,7 @@ func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 		}
 		testkit.Eventually(t, "n2 gets a message from a former member", func() bool { return refused.Load() || n2.err() != nil })
 
-		for range 3 { // several elections, each with messages to n2
+		for range 3 { // hold several elections, each of which sends messages to n2
 			old := f.leader("n1", "n2") // the leader among the former members
 			_ = old.handover.TransferToBest(t.Context())
 			q, op := newPassport()

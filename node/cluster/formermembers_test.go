@@ -187,7 +187,7 @@ func TestRecoveredNodeIgnoresFormerMembers(t *testing.T) {
 			return
 		}
 
-		for range 5 { // several elections, each with messages to n1
+		for range 5 { // hold several elections, each of which sends messages to n1
 			_ = f.leader("n1").handover.TransferToBest(t.Context())
 			_, op := newPassport()
 			f.write("n1", op)

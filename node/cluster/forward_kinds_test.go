@@ -58,7 +58,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 
 			// The leader must recognise the repeated write, and return the same result.
 			again, err := leader.Submit(timeoutContext(t), tt.object)
-			indexOK := again.Index >= first.Index // a seal may have been applied since
+			indexOK := again.Index >= first.Index // a seal may have been applied between the two writes
 			first.Duplicate, first.Index = true, again.Index
 			if err != nil || again != first || !indexOK {
 				t.Errorf("%s, repeated on the leader: got %+v, %v, want %+v", tt.what, again, err, first)

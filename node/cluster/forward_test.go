@@ -276,7 +276,7 @@ func TestRetriedUpdatesSurviveMessageLossAndRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
-		f.net.lose("*", "*", 0.02) // 2 percent of the messages on all links
+		f.net.lose("*", "*", 0.02) // lose 2 percent of the messages on all links
 		var writers sync.WaitGroup
 		passports := make([]*passport, 3)
 		for i := range passports {

@@ -93,8 +93,10 @@ func TestCreationsAreRejectedFirstWhenDiskFills(t *testing.T) {
 			f.write("n1", founding)
 			_, newcomer := newPassport()
 
-			setFree(199)                // aligns the test with the disk measurements, one a second
-			time.Sleep(time.Second / 2) // so that the 1 s recovery window outlasts the next measurement
+			// Align the test with the disk measurements, which happen once a second.
+			setFree(199)
+			// Wait half a second, so that the one-second recovery window is still open after the next measurement.
+			time.Sleep(time.Second / 2)
 			holder, recovery := f.stolenPassport()
 
 			// Below the reserve, a create operation is refused, but a recovery and a status statement are still accepted.

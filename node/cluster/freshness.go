@@ -31,7 +31,8 @@ type freshness struct {
 	// is the older of the two. It is kept because a busy node may never catch up with the latest commit point.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
-	behind         atomic.Bool // mirrors target != nil; may be read without mu
+	// behind is true when target is not nil. It may be read without holding mu.
+	behind atomic.Bool
 }
 
 // commitPoint is what a follower learns from its leader: an upper bound on the commit index at the time asOf.

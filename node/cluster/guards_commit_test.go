@@ -42,7 +42,8 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 	f.waitAllUp()
 	f.createPassports("n1", 3)
 	deposed := f.makeLeader("n1")
-	f.mustSeal() // a follower blocked in the append of a seal could not vote
+	// Seal now, because a follower could not vote if it were blocked while appending a seal.
+	f.mustSeal()
 
 	// Cut n1 off, block the others' logs, and let n1 append entries that only it has.
 	f.waitSettled()

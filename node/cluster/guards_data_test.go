@@ -126,7 +126,7 @@ func TestLogKeepsEntriesUntilStateIsFlushed(t *testing.T) {
 		name           string
 		disabledGuards []func(*wiring)
 		barriers       int
-		restarts       bool // the node can start after the power failure
+		restarts       bool // whether the node can start after the power failure
 	}{
 		// "Flushed" means that a snapshot flushes the state. "Clamped" means that truncation stops at the durable state.
 		{name: "guarded", barriers: 5, restarts: true},

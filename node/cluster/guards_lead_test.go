@@ -89,7 +89,7 @@ func TestLeaderExitsWhenErasureScrubHangs(t *testing.T) {
 
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
-		leader.blockLog(t) // as an erasure scrub does in its final step
+		leader.blockLog(t) // an erasure scrub blocks the log like this in its final step
 		if guardOff {
 			f.mustMakeNoProgress(name)
 			return
@@ -138,7 +138,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 			// Make the follower reject entries, and delay its responses until the leader has more requests to send.
 			network.holdRaft(follower.cfg.Name, name)
 			follower.disk.full.Store(true) // makes the follower reject entries
-			for range 4 {                  // enough for two requests in flight, and more waiting
+			for range 4 {                  // write enough that two requests are in flight and more are waiting
 				before := leader.raft.LastIndex()
 				leader.raft.Barrier(0)
 				testkit.Eventually(t, "the leader has one more entry", func() bool {
@@ -160,7 +160,8 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 					return
 				}
 			}
-			testkit.Eventually(t, "replication goes on", replicated) // a blocked replication goroutine never recovers
+			// If the replication goroutine is blocked, it never recovers, and this wait fails.
+			testkit.Eventually(t, "replication goes on", replicated)
 
 			_, op := newPassport()
 			f.write(name, op)
@@ -187,7 +188,7 @@ func TestLeaderExitsWhenLeadershipTransferHangs(t *testing.T) {
 		}
 
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
-			rewire(c, withoutRPCFilter) // the filter would time the request out
+			rewire(c, withoutRPCFilter) // with the filter, the request would time out
 			if guardOff {
 				c.TransferStall = time.Hour
 			}

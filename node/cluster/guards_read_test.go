@@ -126,7 +126,7 @@ func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 		mustNotReadStale(t, n1, p, guardOff, func(ctx context.Context) error {
 			answer := make(chan error, 1)
 			go func() { answer <- n1.ReadIndex(ctx) }()
-			synctest.Wait() // the read waits for its confirmation
+			synctest.Wait() // wait until the read is blocked on its leadership confirmation
 			f.net.releaseAnswers("n2", "n1")
 			f.net.releaseAnswers("n3", "n1")
 			return <-answer

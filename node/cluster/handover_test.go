@@ -57,9 +57,9 @@ func TestLeadershipTransferToLaggingNodeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
-		f.server("n3").node().disk.full.Store(true) // so n3 cannot store the next entry
+		f.server("n3").node().disk.full.Store(true) // with a full disk, n3 cannot store the next entry
 		f.createPassports("n1", 1)
-		time.Sleep(13 * time.Second) // virtual time, in which Raft's retry delay reaches its maximum
+		time.Sleep(13 * time.Second) // let Raft's retry delay reach its maximum (the time is virtual)
 		for range 3 {
 			if err := n1.TransferLeadership(timeoutContext(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 remains the leader") {
 				t.Errorf("transfer to the lagging n3: got %v, want a refusal that says n1 leads on", err)
@@ -78,7 +78,7 @@ func TestLeadershipTransferToRestartedNodeSucceeds(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		f.server("n3").halt()
 		f.createPassports("n1", 1)
-		time.Sleep(13 * time.Second) // virtual time, in which Raft's retry delay reaches its maximum
+		time.Sleep(13 * time.Second) // let Raft's retry delay reach its maximum (the time is virtual)
 		f.server("n3").start()
 		time.Sleep(lifecycle.LeaderPollInterval)
 		if err := n1.TransferLeadership(timeoutContext(t), "n3"); err != nil {

@@ -73,7 +73,7 @@ func TestOnlyExpectedRaftErrorsAreLoggedAtInfoLevel(t *testing.T) {
 		{"failed to heartbeat to", []any{"peer", raft.ServerAddress("dead:7500")}, "WARN"},
 		{"failed to decode incoming command", []any{"error", &net.OpError{Op: "read", Err: net.ErrClosed}}, "INFO"},
 		{"failed to decode incoming command", []any{"error", io.ErrUnexpectedEOF}, "WARN"},
-		{"Error when computing next state", []any{"error", context.Canceled}, "INFO"}, // logged by autopilot at a step-down
+		{"Error when computing next state", []any{"error", context.Canceled}, "INFO"}, // autopilot logs this when a leader steps down
 	}
 	for _, tc := range tests {
 		var out bytes.Buffer

@@ -218,8 +218,9 @@ func TestInstallingSnapshotDeletesUncommittedEntries(t *testing.T) {
 		// The others write fewer entries and truncate their logs, so that n1 needs a snapshot.
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
-		f.net.refuse("n1") // otherwise a pending request could deliver all entries to n1, and no snapshot would be sent
-		for range 10 {     // adds one entry each time
+		// Cut n1 off. Otherwise a pending request could deliver all entries to n1, and no snapshot would be sent.
+		f.net.refuse("n1")
+		for range 10 { // adds one entry each time
 			p, op := newPassport()
 			f.write(other.cfg.Name, op)
 			all = append(all, p)
@@ -340,7 +341,7 @@ func TestTruncatedEntryIsCheckedAgainstState(t *testing.T) {
 				index, term := n.data.State.AppliedIndexAndTerm()
 				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + termOffset, LeaderCommitIndex: index + 5}
 				passes := filter.Accept(raft.RPC{Command: q})
-				want := index * termOffset // 0 if the terms match, otherwise unchanged
+				want := index * termOffset // the filter sets PrevLogEntry to 0 only if the terms match
 				now, _ := n.data.State.AppliedIndexAndTerm()
 				again = now != index
 				if !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {

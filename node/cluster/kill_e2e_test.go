@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 
-	*wantedSeed = testkit.FaultSeed() // the flag -seed overrides it
+	*wantedSeed = testkit.FaultSeed() // the -seed flag overrides this default
 	os.Exit(m.Run())
 }
 

@@ -38,7 +38,7 @@ type leadership struct {
 	current    atomic.Pointer[lifecycle.LeaderTerm] // set while this node may propose
 	hasLed     atomic.Bool                          // whether l.current has been set since Open
 	retry      chan struct{}                        // wakes l.run; see retryNow
-	clockFault lifecycle.LastError                  // why this leader's clock stops it from proposing, if it does
+	clockFault lifecycle.LastError                  // the clock fault that stops this leader from proposing, if any
 }
 
 // clockCheckInterval is how often a leader compares its clock with the others.
@@ -132,7 +132,8 @@ func (l *leadership) watchClock() {
 		if !isLeader {
 			l.clockFault.Set(nil) // the next term starts with a new comparison
 		}
-		warning := l.clocks.Warning(isLeader) // called on a follower too, because the call logs each new warning
+		// Call Warning on a follower too, because it logs each new warning.
+		warning := l.clocks.Warning(isLeader)
 		if l.Leading() == nil {
 			return
 		}

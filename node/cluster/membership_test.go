@@ -84,7 +84,7 @@ func TestVoterRefusesToStartIfConfiguredAsReplica(t *testing.T) {
 		f.waitSettled()
 		leader := f.makeLeader("n1")
 		sent := s.node().follower.ownReport()
-		sent.Replica = true // earlier releases started with such settings, and reported this
+		sent.Replica = true // earlier releases let a voter start as a replica, and sent such a report
 		leader.reports.Put("n2", report.ReceivedReport{Report: sent, At: time.Now()})
 		o := leader.localOverview()
 		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 ||

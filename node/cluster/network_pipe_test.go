@@ -18,8 +18,8 @@ type pipe struct {
 	answers  bool // carries responses to the node that dialled
 	waiting  []segment
 	size     int
-	closed   bool      // closed by the writer; the reader can still drain the buffered data
-	broken   bool      // reset; all reads and writes fail
+	closed   bool      // the writer has closed the pipe, but buffered data can still be read
+	broken   bool      // the pipe was reset, so all reads and writes fail
 	changed  sync.Cond // signals a change to the reader and the writer
 }
 

@@ -158,7 +158,7 @@ func (t *memTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddre
 	if err := t.hook(id, "InstallSnapshot"); err != nil {
 		return err
 	}
-	time.Sleep(20 * time.Millisecond) // otherwise endless snapshot retries would freeze virtual time
+	time.Sleep(20 * time.Millisecond) // without a delay, endless snapshot retries would freeze virtual time
 	if t.links.net.onInstall != nil {
 		data = t.links.net.onInstall(t.links.name, string(id), data)
 	}

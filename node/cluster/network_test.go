@@ -26,7 +26,7 @@ import (
 // by node name. All methods are safe for concurrent use.
 type memNet struct {
 	maxInFlight int           // maximum Raft RPCs in flight to one node
-	timeout     time.Duration // applies to each dial, call and Raft RPC
+	timeout     time.Duration // the timeout of each dial, call and Raft RPC
 	latency     time.Duration // added to every message, on top of its link's delay
 	log         *fleetLog     // records each change to a link
 
@@ -49,13 +49,16 @@ type memNet struct {
 
 	pipelines []raft.AppendPipeline
 
-	dropsEntries func(from string) bool // may be nil; set before a node starts
+	// dropsEntries reports whether the node's AppendEntries requests time out if they contain entries. It may be nil. Set it
+	// before starting any node.
+	dropsEntries func(from string) bool
 
 	// hidesRefusal reports whether a node's "connection refused" errors should omit ECONNREFUSED. It may be nil, and is called
 	// with mu held.
 	hidesRefusal func(from string) bool
 
-	admits func(at, from string) bool // reports whether the first node accepts the second's calls and connections
+	// admits reports whether the node named "at" accepts calls and connections from the node named "from".
+	admits func(at, from string) bool
 }
 
 // link holds the injected faults for one direction between two nodes.
@@ -63,7 +66,7 @@ type link struct {
 	cut                       bool
 	rejects                   bool    // refuses new connections and calls, as a firewall can
 	holdRequests, holdAnswers bool    // hold back Raft's requests or responses
-	loss                      float64 // probability that a call is lost, or a connection breaks at a write
+	loss                      float64 // the probability of losing a call, or of breaking a connection at a write
 	delay                     time.Duration
 }
 

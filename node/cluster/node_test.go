@@ -28,7 +28,7 @@ type node struct {
 	dir  string
 	disk *logDisk
 
-	users  *semaphore.Weighted // n.use acquires one unit, and n.closeState acquires all
+	users  *semaphore.Weighted // a semaphore: n.use acquires one unit, and n.closeState acquires all units
 	closed bool                // the state is closed
 }
 

@@ -33,7 +33,7 @@ func withoutPage(h http.Handler) http.HandlerFunc {
 // new entries.
 func (n *node) growLogPast(t *testing.T, size int64) {
 	t.Helper()
-	for range 3 { // a new seal implies that the node tried to publish the previous one
+	for range 3 { // a new seal shows that the node has tried to publish the previous seal
 		for more := true; more; more = n.st.NextLogPosition() <= uint64(size) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)

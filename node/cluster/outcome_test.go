@@ -28,7 +28,7 @@ func TestWriteOutcomeIsUnknownIfNodeFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				n := start(t, t.TempDir(), nil)
-				w := n.newWrites() // its proposer is not started, so the write stays pending
+				w := n.newWrites() // the proposer of w is not started, so the write stays pending
 				failed := make(chan error)
 				go func() { failed <- w.Propose(timeoutContext(t), w.leadership.Leading(), state.TickProposal()) }()
 				<-w.proposer.queue

@@ -37,7 +37,7 @@ type proposer struct {
 
 	backlog  *backlog
 	queue    chan proposal
-	slots    chan struct{}  // a semaphore: each batch in flight holds one value
+	slots    chan struct{}  // a semaphore in which each batch in flight holds one slot
 	finished chan struct{}  // tells p.run that a batch has finished
 	inFlight sync.WaitGroup // the goroutines that wait for the outcomes of batches
 
@@ -53,8 +53,9 @@ type proposer struct {
 // proposal is a validated command that waits to be proposed.
 type proposal struct {
 	command state.Command
-	term    *lifecycle.LeaderTerm // the term in which it was validated; it must not be proposed in another
-	outcome chan<- outcome        // buffered, so that the proposer never waits for the submitter
+	// term is the term in which the command was validated. The command must not be proposed in any other term.
+	term    *lifecycle.LeaderTerm
+	outcome chan<- outcome // buffered, so that the proposer never waits for the submitter
 }
 
 // outcome is what a proposal's submitter receives. err is result.Err, or the reason why there is no result.

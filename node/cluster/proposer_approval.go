@@ -75,7 +75,8 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 	if err != nil {
 		return nil, outcome{err: err}
 	}
-	return entries[0], outcome{} // two commands are fewer than minSplitBatch, so there is only one entry
+	// There is only one entry, because a batch of two commands is smaller than minSplitBatch and is not split.
+	return entries[0], outcome{}
 }
 
 // approvalInFlight reports whether an approval is between its last validation and its outcome.

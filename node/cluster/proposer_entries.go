@@ -18,8 +18,10 @@ import (
 // last four commands of a large batch each get an entry of their own. Only these small entries stay in the last leaf, and the
 // rest of the batch is written once.
 const (
-	tailEntries   = 4
-	minSplitBatch = 16 // in commands; splitting a smaller batch costs more than it saves
+	tailEntries = 4
+	// minSplitBatch is the smallest number of commands for which a batch is split. Splitting a smaller batch costs more than it
+	// saves.
+	minSplitBatch = 16
 )
 
 // proposedEntry is a Raft entry with the proposals whose commands it holds.

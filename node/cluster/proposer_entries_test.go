@@ -61,7 +61,7 @@ func TestEachPartOfBatchHasItsOwnOutcome(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		cases := []struct{ fromRaft, want error }{
 			{nil, nil}, // committed
-			{raft.ErrLeadershipLost, errOutcomeUnknown}, // appended, and perhaps committed by the next leader
+			{raft.ErrLeadershipLost, errOutcomeUnknown}, // the entry was appended, and the next leader may commit it
 			{raft.ErrNotLeader, peerrpc.ErrNoLeader},    // never appended
 		}
 

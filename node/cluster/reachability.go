@@ -23,7 +23,7 @@ func (c *Cluster) logReachability() {
 
 	c.life.Repeat(reachabilityInterval, func() {
 		if c.cfg.NetFault() != nil || c.self.IsRemoved() {
-			return // the fault is local, and is logged as a separate event
+			return // this node itself is the cause, and a separate event reports that
 		}
 
 		stillLost := map[raft.ServerID]string{}
@@ -43,7 +43,8 @@ func (c *Cluster) logMember(member raft.Server, logged string) string {
 	case err != nil && lasted < c.cfg.ReportWait:
 		return logged // the outage is too short to report
 	case err == nil && (logged != "" || c.isSilentNonvoter(member)):
-		err = c.probe(name) // no outage is on record, but this node may just have stopped calling the member
+		// No outage is recorded, but that may be only because this node has stopped calling the member. Probe it to find out.
+		err = c.probe(name)
 	}
 	if c.life.Context().Err() != nil {
 		return logged

@@ -106,7 +106,7 @@ func TestRepeatedRPCsFromRemovedFounderCauseWarning(t *testing.T) {
 		requestVote()
 		f.expectLines(time.Second, map[string]int{`level=INFO msg="removed sender refused" on=n2`: 1, `msg="sender refused"`: 0})
 
-		f.server("n1").halt() // with an idle node, ten minutes of virtual time pass quickly
+		f.server("n1").halt() // halt n1, so that the ten virtual minutes below pass quickly
 		time.Sleep(10 * time.Minute)
 		requestVote()
 		f.expectLines(time.Second, map[string]int{`level=WARN msg="sender refused" on=n2`: 1})

@@ -182,7 +182,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 		var removal, promotion raft.IndexFuture
 		var both sync.WaitGroup
 		both.Go(func() { removal = leader.raft.RemoveServer(name, 0, wait) })
-		synctest.Wait() // the removal is in the queue
+		synctest.Wait() // wait until the removal is in the queue
 		both.Go(func() { promotion = promoterOf(leader).AddVoter(name, "", 0, wait) })
 		synctest.Wait()
 		for _, release := range releases {
@@ -274,7 +274,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
 			{peerrpc.MethodAdmit, peerrpc.EmptyMessage{}},
 		} {
-			_ = leader.changer.Changing.Acquire(context.Background(), 1) // another change is in flight
+			_ = leader.changer.Changing.Acquire(context.Background(), 1) // simulate another change that is in flight
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			answered := make(chan error, 1)
 			go func() { answered <- leader.callAs(ctx, others[0], tt.method, tt.request) }()
@@ -318,7 +318,7 @@ func TestAdmissionFailsIfTermChanges(t *testing.T) {
 		n3 := f.server("n3")
 		n3.halt()
 		n3.wipe()
-		_ = n1.changer.Changing.Acquire(context.Background(), 1) // another change is in flight
+		_ = n1.changer.Changing.Acquire(context.Background(), 1) // simulate another change that is in flight
 		type outcome struct {
 			in  startup.AdmitReply
 			err error

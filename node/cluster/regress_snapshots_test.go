@@ -96,7 +96,7 @@ func (l *memLinks) Interrupt() {
 type stallTransport struct {
 	*memTransport
 	stall *stalledSender
-	muted atomic.Value // a followerInTerm whose AppendEntries requests are dropped
+	muted atomic.Value // holds the followerInTerm to which no AppendEntries requests are delivered
 }
 
 type followerInTerm struct {
@@ -123,7 +123,7 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 		}
 	}
 
-	data = struct{ io.Reader }{data} // hides io.WriterTo, which would restart from the first byte
+	data = struct{ io.Reader }{data} // hide the WriteTo method, which would restart from the first byte
 	first := io.LimitReader(data, t.stall.after)
 	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t, data))
 }

@@ -77,7 +77,7 @@ func TestHelloRepliesFromRemovedFounderAreIgnored(t *testing.T) {
 				hellos.Add(1)
 				return peerrpc.EncodeReply(startup.HelloReply{HasRun: true, Voters: f.founders, ConfigurationIndex: math.MaxUint64}, refusal)
 			})
-			time.Sleep(15 * time.Second) // virtual time, for several rounds of RunLeaderDiscovery
+			time.Sleep(15 * time.Second) // allow several rounds of RunLeaderDiscovery (the time is virtual)
 
 			if hellos.Load() == 0 {
 				t.Fatal("precondition not met: n3 got no hello")
@@ -122,7 +122,7 @@ func TestNodeAcceptsLeaderThatRejoinedDuringPartition(t *testing.T) {
 		})
 		all := f.createPassports("n3", 1)
 
-		f.net.holdRaft("n1", "n4") // so that n1, the former leader, cannot tell n4 of the join
+		f.net.holdRaft("n1", "n4") // stop n1, the former leader, from telling n4 about the join
 		f.net.setAdmits(f.admits)
 		f.mustHavePassports("n4", all...)
 	})

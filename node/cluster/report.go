@@ -34,7 +34,8 @@ type reportReply struct {
 
 	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that any snapshot receiver still needs
 
-	SplitWarning string `cbor:"6,keyasint,omitempty"` // relayed, because followers cannot detect a split brain
+	// SplitWarning is the leader's warning about a split brain. The leader passes it on because followers cannot detect one.
+	SplitWarning string `cbor:"6,keyasint,omitempty"`
 }
 
 // maxLeaderStaleness bounds how long a deposed leader can keep replying to reports. A leader replies only if a majority has

@@ -227,7 +227,7 @@ func TestFlushIntervalRestartsAfterAnyFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		time.Sleep(defaults.FlushInterval / 2) // virtual time
-		if err := n.st.Flush(); err != nil {   // as Pebble does when a memtable is full
+		if err := n.st.Flush(); err != nil {   // flush early, as Pebble does when a memtable is full
 			t.Fatal(err)
 		}
 

@@ -230,7 +230,7 @@ func TestRestoredMemberCannotStartInLiveCluster(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n1", 20)
 		data := f.backup()
-		all = append(all, f.createPassports("n2", 5)...) // n3 acknowledges these, and loses them in the restore
+		all = append(all, f.createPassports("n2", 5)...) // n3 acknowledges these writes, and loses them in the restore
 		n3 := f.server("n3")
 		f.mustHavePassports("n3", all...)
 

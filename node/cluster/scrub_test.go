@@ -31,7 +31,7 @@ func filesWith(t *testing.T, dir string, needle []byte) (found []string) {
 		if bytes.Contains(data, needle) {
 			found = append(found, path)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // the running node has removed it
+		if errors.Is(err, fs.ErrNotExist) { // the running node has removed the file
 			return nil
 		}
 		return err
@@ -86,7 +86,8 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 		}
 
 		before := n.logFirst()
-		scrub(t, n) // does nothing, because the node still knows after the restart that no erasure is pending
+		// This scrub does nothing, because the restarted node still knows that no erasure is pending.
+		scrub(t, n)
 		if got := n.logFirst(); got != before {
 			t.Errorf("a second scrub truncated the log from %d to %d", before, got)
 		}

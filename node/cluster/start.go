@@ -262,7 +262,7 @@ func (c *Cluster) Close() error {
 	c.closeOnce.Do(func() {
 		err := c.shutdown()
 		c.life.WaitForStateStoreUsers()
-		_ = c.clocks.Watch.Save() // on failure, the next start just uses older clock data
+		_ = c.clocks.Watch.Save() // if saving fails, the next start uses older clock data
 
 		// A state that has failed or was replaced must not be flushed.
 		if c.life.Err() == nil {

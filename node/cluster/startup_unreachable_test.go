@@ -27,7 +27,7 @@ func TestJoinSucceedsWhileOneMemberIsUnreachable(t *testing.T) {
 		leader := f.makeLeader("n2")
 		f.net.isolate("n1")
 		f.net.cut("n1", "n4")
-		f.add("n4", false).start() // false: a voter, not a replica
+		f.add("n4", false).start() // false makes n4 a voter, not a replica
 		leader.mustJoin(t, peerrpc.Peer{Name: "n4", Address: addressOf("n4")}, false)
 	})
 }

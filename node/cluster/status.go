@@ -39,11 +39,13 @@ type Status struct {
 	Applied uint64 // index of the last entry applied to the state
 	Durable uint64 // index up to which the state is flushed to disk
 
-	LastLogIndex   uint64
-	LogBytes       int64         // size of the Raft log's entries; estimated for entries written before this start
+	LastLogIndex uint64
+	// LogBytes is the total size of the Raft log's entries. The size of entries that were written before the node started is an
+	// estimate.
+	LogBytes       int64
 	LogStalled     time.Duration // duration of the Raft log write in progress
 	ErasurePending time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
-	FreeDiskBytes  uint64        // free bytes of the file system, at most a second old
+	FreeDiskBytes  uint64        // free bytes in the file system, measured at most a second ago
 
 	Batches, Commands uint64 // proposed since the start
 	Queued            int    // commands waiting for a batch

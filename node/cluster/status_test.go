@@ -73,7 +73,7 @@ func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectReady(true, "when the write has ended")
-		c.clocks.MonotonicBase = began.Add(-2 * MaxContactAge) // ages all earlier contact with the leader
+		c.clocks.MonotonicBase = began.Add(-2 * MaxContactAge) // make the last contact with the leader look too old
 		expectReady(false, "out of touch with the leader")
 	})
 }

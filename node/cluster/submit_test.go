@@ -208,7 +208,7 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 	const limit = registry.MaxOperation + 4<<10
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = limit })
-		p := n.newProposer() // not started, so only the test reads its queue
+		p := n.newProposer() // the proposer is not started, so only the test reads its queue
 		big := proposal{command: state.Command{Bytes: make([]byte, limit/3+1)}}
 		for range 3 {
 			p.queue <- big
@@ -237,7 +237,7 @@ func TestWriteIsRecheckedBeforeItIsRejected(t *testing.T) {
 			t.Errorf("%v after %d checks, want the second, confirmed check to count", err, calls)
 		}
 
-		n.leadership.current.Store(nil) // as if leadership were lost in between
+		n.leadership.current.Store(nil) // simulate a loss of leadership in the meantime
 		if _, err := n.writes.submitAsLeader(t.Context(), health.PriorityOrdinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			return state.Proposal{}, nil, stale
 		}); registry.KindOf(err) != registry.Unavailable {
@@ -294,7 +294,7 @@ func TestSubmitReturnsWhenClusterCloses(t *testing.T) {
 func TestQueuedWriteFailsWhenLeaderShutsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		w := n.newWrites() // its proposer is not started, so the write stays queued
+		w := n.newWrites() // the proposer of w is not started, so the write stays queued
 		var closer sync.WaitGroup
 		defer closer.Wait()
 		closer.Go(func() {
@@ -332,7 +332,7 @@ func TestWriteValidatedInEarlierTermIsNotProposed(t *testing.T) {
 func TestWriteIsRevalidatedIfReferencedRecordIsModified(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		w := n.newWrites() // its proposer is not started; the test supplies the outcome
+		w := n.newWrites() // the proposer of w is not started, so the test supplies the outcome
 		go func() {
 			pr := <-w.proposer.queue
 			moved := &registry.Error{Kind: registry.Conflict}

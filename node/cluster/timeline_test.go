@@ -16,7 +16,7 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 5)
-		f.mustSeal() // so that no seal is appended between the backup and the call of NextPosition
+		f.mustSeal() // seal now, so that no seal is appended between the backup and the call of NextPosition
 		data := f.backup()
 		original := f.waitSettled().st.Timelines()
 		position := f.waitSettled().st.NextLogPosition()
@@ -76,7 +76,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 		f.createPassports("n1", 5)
 		f.waitSettled()
 		deposed := f.makeLeader("n1")
-		f.mustSeal() // so that n1 appends no seal before it is isolated
+		f.mustSeal() // seal now, so that n1 appends no seal before it is isolated
 
 		// All nodes' logs agree up to the position "shared". Then n1 is isolated, and appends an entry that only it has.
 		f.waitSettled()
@@ -91,7 +91,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 		})
 
 		// The majority writes a different entry at that position.
-		network.refuse("n1") // so that no node waits for n1
+		network.refuse("n1") // refuse connections, so that no node waits for n1
 		f.leader("n1")
 		f.createPassports("n2", 3)
 		majorityEntries, err := f.leader("n1").st.LogEntries(shared, 1)

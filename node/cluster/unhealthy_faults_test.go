@@ -22,7 +22,7 @@ import (
 type persistentFault struct {
 	name    string
 	ability wire.Ability
-	silent  bool // causes no error, so detection is slower and writes may pause for longer
+	silent  bool // the fault causes no error, so detection is slower and writes may pause for longer
 	fatal   bool // may make the node exit
 	latent  bool // may go undetected on a follower
 }
@@ -58,7 +58,7 @@ var (
 // misbehaves according to the current fault.
 type host struct {
 	fault    atomic.Pointer[persistentFault]
-	stopping atomic.Bool // releases hung calls, as a process exit would
+	stopping atomic.Bool // when set, hung calls return, as they would if the process exited
 	clock    fakeClock
 	guard    string
 

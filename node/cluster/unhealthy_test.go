@@ -102,7 +102,7 @@ func TestFaultScenariosCoverEveryHealthCheck(t *testing.T) {
 type faultScenario struct {
 	seed      uint64
 	voters    int
-	faults    []*persistentFault // each is injected into a different node
+	faults    []*persistentFault // each fault is injected into a different node
 	role      string             // who gets the first fault: "leader", "follower" or "all"
 	meanwhile []string           // "restart" restarts an unhealthy node, and "election" restarts the leader
 	stableFor time.Duration      // how long the Raft term must stay unchanged
@@ -145,7 +145,7 @@ func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faul
 	for range mixed {
 		two := rng.Perm(len(persistentFaults))
 		meanwhile := []string{events[rng.IntN(2)], events[rng.IntN(2)]}[:rng.IntN(3)]
-		role := roles[rng.IntN(4)/3] // the leader in three of four cases
+		role := roles[rng.IntN(4)/3] // choose the leader in three of four cases
 		add(5, role, meanwhile, persistentFaults[two[0]], persistentFaults[two[1]])
 	}
 	return all

@@ -50,7 +50,7 @@ type submission struct {
 	validate validateFunc
 	priority health.WritePriority // decides whether the write is accepted when disk space is low
 
-	alwaysInvalid bool // invalid in any state, so a follower may reject it locally
+	alwaysInvalid bool // the write is invalid in any state, so a follower may reject it locally
 }
 
 // validateFunc validates a write against the current state. It returns one of three results:

@@ -21,9 +21,9 @@ import (
 
 // The environment variables that PartsFromEnv reads.
 const (
-	clockVariable  = "DCANN_CHAOS_CLOCK"      // path of a file with the wall clock's offset
+	clockVariable  = "DCANN_CHAOS_CLOCK"      // names the file that holds the wall clock's offset
 	guardsVariable = "DCANN_CHAOS_GUARDS_OFF" // comma-separated guards to disable
-	spoilVariable  = "DCANN_CHAOS_SPOIL"      // path of the control file of corruptSignatures
+	spoilVariable  = "DCANN_CHAOS_SPOIL"      // names the file that controls corruptSignatures
 )
 
 // guards maps the name of each safety mechanism to the function that disables it.

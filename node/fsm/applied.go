@@ -13,8 +13,9 @@ var ErrClosed = errors.New("the node closes")
 // appliedIndex is the index of the last entry whose effects are visible in the state. Callers can wait for a later index.
 // Raft's own applied index is not suitable: it advances when an entry is handed to the FSM, before the entry is applied.
 type appliedIndex struct {
-	index   atomic.Uint64
-	waiting atomic.Int64 // number of goroutines inside wait(); if 0, advance() skips the lock
+	index atomic.Uint64
+	// waiting is the number of goroutines inside a.wait. If it is 0, a.advance does not take the lock.
+	waiting atomic.Int64
 
 	mu      sync.Mutex
 	waiters map[chan struct{}]uint64 // each channel is closed once its index is applied

@@ -37,7 +37,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 			// Beside the Raft log and the active state, create two snapshots, an unused state, a partial state and a temporary
 			// pointer file.
 			for _, name := range []string{
-				"raft", active, firstState, // the first state may have been active before
+				"raft", active, firstState, // firstState may be left over from when it was active
 				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),
 				stateDir.newName(7, 1), stateDir.newName(8, 1) + partial, pointerFile + vfsutil.TemporarySuffix,
 			} {

@@ -102,7 +102,7 @@ func (s *sink) Close() error {
 	// will now truncate its log. That log may hold the only other copy of the configuration.
 	data, configurationIndex := s.snaps.st.RaftConfiguration()
 	if bytes.Equal(data, s.configuration) || configurationIndex > s.index {
-		return nil // unchanged, or the state has applied a newer one since
+		return nil // the configuration is unchanged, or the state has since applied a newer one
 	}
 	if err := s.snaps.st.SetRaftConfiguration(s.configuration, s.configurationIndex); err != nil {
 		return fmt.Errorf("cannot persist the Raft configuration: %w", err)
@@ -115,7 +115,7 @@ func (s *sink) Close() error {
 func (s *sink) finishReceiving() error {
 	d := s.snaps.dir
 	h, err := s.receiver.Finish()
-	_ = d.removeSnapshot(s.partial) // if this fails, ExpireSnapshots retries it and reports the error
+	_ = d.removeSnapshot(s.partial) // if the removal fails, ExpireSnapshots retries it and reports the error
 	if err != nil {
 		return err
 	}

@@ -128,7 +128,7 @@ func (d *Dir) VerifyStateOnDisk(ctx context.Context, st *state.Store) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = d.removeSnapshot(snapshot) }() // if this fails, ExpireSnapshots retries it and reports the error
+	defer func() { _ = d.removeSnapshot(snapshot) }() // if the removal fails, ExpireSnapshots retries it and reports the error
 
 	return d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
 		err := copied.VerifyContent(ctx)

@@ -24,7 +24,7 @@ type SnapshotInfo struct {
 	Name          string // directory name
 	Purpose       string // "a backup", for example
 	Created       time.Time
-	ScrubbedIndex uint64 // the snapshot holds no data erased at or before this Raft index
+	ScrubbedIndex uint64 // any data erased at or before this Raft index is absent from the snapshot
 }
 
 const purposeBackup = "a backup"
@@ -46,7 +46,8 @@ type trackedSnapshot struct {
 	SnapshotInfo
 	path   string
 	expire context.CancelCauseFunc // nil for an incoming snapshot, which cannot be expired
-	unused bool                    // the reader is done, but the removal failed; guarded by snapshotSet.mu
+	// unused is set if the snapshot's reader has finished, but the snapshot could not be removed. snapshotSet.mu guards it.
+	unused bool
 }
 
 // takeSnapshot hard-links the files of st into a new directory. The returned context is cancelled when the snapshot expires. The

@@ -68,7 +68,7 @@ func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogCon
 	agree := map[string]bool{} // whether each witness, by name, has confirmed the log
 	failures := ""
 	for range all {
-		if ws.trust.IsFirstQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
+		if ws.trust.IsFirstQuorum(agree) { // enough witnesses have confirmed, so the others get only a short time to object
 			timer := time.AfterFunc(max(objectionGrace, pending.waitForSecondQuorum(agree)), cancel)
 			defer timer.Stop()
 		}
@@ -224,7 +224,7 @@ func (ws *WitnessClient) askSize(ctx context.Context, w proof.Witness, q LogConf
 			continue
 		}
 		_, err = ws.add(ctx, w, wire.AddCheckpoint{Checkpoint: signed})
-		if !errors.Is(err, registry.Forbidden) { // on Forbidden (unknown key), try the next checkpoint
+		if !errors.Is(err, registry.Forbidden) { // Forbidden means that the witness does not know the key, so try the next checkpoint
 			break
 		}
 	}
@@ -232,7 +232,7 @@ func (ws *WitnessClient) askSize(ctx context.Context, w proof.Witness, q LogConf
 	size, reported := errors.AsType[wire.WitnessSize](err)
 	switch {
 	case reported && q.neverSigned(int64(size)):
-		const proved = false // the witness only claimed a size
+		const proved = false // the witness has claimed this size, but has not proved it
 		ws.addObjection(w, q.Next.Origin, int64(size), proved)
 		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
 	case reported:
@@ -281,7 +281,8 @@ func (ws *WitnessClient) ExpireOverruledObjections(store *ObjectionStore, origin
 	var ended []Objection
 	for _, o := range store.ForOrigin(origin) {
 		if o.Overruled && ws.cosigned[o.Key] == origin {
-			ws.objections = slices.DeleteFunc(ws.objections, o.same) // if kept, it would count as a new objection
+			// Remove the objection from ws.objections, where it would otherwise count as a new one.
+			ws.objections = slices.DeleteFunc(ws.objections, o.same)
 			o.Ended = true
 			ended = append(ended, o)
 		}

@@ -83,10 +83,11 @@ func merge(known []Objection, more ...Objection) []Objection {
 type ObjectionStore struct {
 	path string
 
-	mu      sync.Mutex // also held while the file is written, which is rare
-	all     []Objection
-	readErr error // why the file could not be read; such a file is never overwritten
-	dirty   bool  // ObjectionStore.all has unsaved changes
+	mu  sync.Mutex // mu is also held while the file is written, but writes are rare
+	all []Objection
+	// readErr says why the file could not be read. An unreadable file is never overwritten.
+	readErr error
+	dirty   bool // ObjectionStore.all has unsaved changes
 }
 
 const objectionsVersion = 1 // file format version

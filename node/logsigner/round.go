@@ -21,9 +21,11 @@ type CosigningRound struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
 	began      time.Time
-	awaited    map[string]bool          // witnesses that were fast last time, and have not responded yet
-	working    map[string]time.Duration // how long the second quorum waits for each witness, from the round's start; 0 if it is down
-	answers    chan cosignature
+	awaited    map[string]bool // witnesses that were fast last time, and have not responded yet
+	// working holds how long the second quorum waits for each witness, measured from the round's start. The value is 0 for a
+	// witness that is down.
+	working map[string]time.Duration
+	answers chan cosignature
 }
 
 // Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. A cosignature whose time is

@@ -32,9 +32,10 @@ import (
 
 // Signer signs checkpoints for one node. Only one goroutine at a time may call Sign.
 type Signer struct {
-	Host      string     // the operator's part of the origin: see CheckOriginHost
-	Key       jws.Signer // Ed25519; read from a file, or in a hardware module
-	GuardPath string     // path of the guard file, which records the last signed checkpoint; its directory must exist
+	Host string     // the operator's part of the origin: see CheckOriginHost
+	Key  jws.Signer // an Ed25519 key, either read from a file or kept in a hardware module
+	// GuardPath is the path of the guard file, which records the last signed checkpoint. The file's directory must exist.
+	GuardPath string
 }
 
 // StoredLog is the node's stored copy of the transparency log.
@@ -184,7 +185,7 @@ func (s *Signer) readGuard() (last proof.Checkpoint, configIndex uint64, err err
 
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
-	_, _ = fmt.Sscanf(second, membersFormat, &version, &configIndex) // both stay 0 if the line is missing
+	_, _ = fmt.Sscanf(second, membersFormat, &version, &configIndex) // version and configIndex stay 0 if the line is missing
 	if err := formatversion.Check(s.GuardPath, version, guardVersion); err != nil {
 		return last, 0, newerGuard{err}
 	}

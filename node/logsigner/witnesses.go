@@ -27,7 +27,7 @@ import (
 const QuorumTimeout = 30 * time.Second
 
 const (
-	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
+	maxWitnesses = 32 // this limit ensures that all cosignatures fit into proof.MaxCheckpoint
 
 	// stragglerWait is how long a checkpoint that has its quorum waits for more cosignatures, because a client may require those
 	// of slower witnesses. The checkpoint waits only for witnesses whose previous response took less than stragglerWait.
@@ -59,19 +59,20 @@ type WitnessClient struct {
 	mu         sync.Mutex
 	objections []Objection
 	failures   map[string]error  // witness name -> the result of the last request
-	cosigned   map[string]string // witness key -> the origin that it has cosigned since its last objection
+	cosigned   map[string]string // by witness key: the origin that the witness has cosigned since it last objected
 }
 
 // witnessState is this node's record of one witness.
 type witnessState struct {
 	prompt              atomic.Bool               // the witness cosigned the last request within stragglerWait
-	secondQuorumTimeout atomic.Int64              // a time.Duration; 0 unless the last request succeeded
+	secondQuorumTimeout atomic.Int64              // holds a time.Duration, or 0 unless the last request succeeded
 	pauseEnd            atomic.Pointer[time.Time] // end of the witness's Retry-After pause
 
-	lock   chan struct{} // held during requests to the witness; guards the fields below
-	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
-	ours   bool          // this node got the cosignature at that size, so the witness follows this log's history
-	failed bool          // the last request failed, and the operator was notified
+	lock chan struct{} // held during requests to the witness; guards the fields below
+	size int64         // the size that the witness has cosigned (a wrong value costs one extra request)
+	// ours is true if this node obtained the cosignature for that size. The witness is then known to follow this log's history.
+	ours   bool
+	failed bool // the last request failed, and the operator was notified
 }
 
 // CheckWitnessesCanFormQuorum returns an error of kind Invalid if the witnesses in trust cannot form the quorum for this host's log.

@@ -109,8 +109,10 @@ func TestRefusalIsObjectionOnlyIfHistoriesDiffer(t *testing.T) {
 	next := r.Seal()
 
 	for name, c := range map[string]struct {
-		size, status  int    // the witness's size, and its HTTP status for a request with that old size
-		page          string // the checkpoint at its monitoring endpoint
+		// size is the size that the witness has cosigned. status is the HTTP status of a request that gives this size as the old
+		// size.
+		size, status  int
+		page          string // the checkpoint at the witness's monitoring endpoint
 		wantObjection bool
 	}{
 		"it has more than the log":          {size: int(next.Size) + 1, status: 409, wantObjection: true},

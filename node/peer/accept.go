@@ -21,7 +21,7 @@ import (
 // The acceptor's replies to the dialler's first byte.
 const (
 	answerYes = '+'
-	answerNo  = '-' // followed by a length byte, then the reason
+	answerNo  = '-' // a length byte and the reason follow this byte
 )
 
 // acceptPause is how long the mesh waits after a failed accept. The usual cause is too many open files.
@@ -41,7 +41,7 @@ func (m *Mesh) accept() {
 			continue
 		}
 
-		l, evicted, err := m.add(raw, kindNew, nil) // no layer owns it yet
+		l, evicted, err := m.add(raw, kindNew, nil) // no layer owns the connection yet
 		if err != nil {
 			raw.Close()
 			m.logRefusal(raw.RemoteAddr(), "", err)

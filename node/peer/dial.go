@@ -164,7 +164,7 @@ func (m *Mesh) RoundTripper(addressOfNode func(name string) (hostport string, ok
 			// net/http does not cancel a dial together with its request, since another request may use the connection.
 			ctx, cancel := context.WithTimeout(ctx, m.config.DialTimeout)
 			defer cancel()
-			conn, err := m.dial(ctx, name, where, kindCalls, nil) // no owner: net/http closes the connection
+			conn, err := m.dial(ctx, name, where, kindCalls, nil) // the link has no owner, because net/http closes it
 			if err != nil {
 				return nil, err // returning conn would wrap a nil *tls.Conn in a non-nil net.Conn
 			}

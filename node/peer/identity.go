@@ -33,7 +33,7 @@ func (c Config) CheckCertificateFiles() error {
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := pemfile.LoadKeyPair(c.Cert, c.Key)
 	if err != nil {
-		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", which gives "node-cert" or "node-key"
+		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", so the message begins with "node-cert" or "node-key"
 	}
 
 	caPEM, err := pemfile.Read(c.CA)

@@ -29,7 +29,7 @@ type Mesh struct {
 	listener  net.Listener
 	identity  atomic.Pointer[identity]
 	refusals  *limit.TokenBuckets[string] // rate-limits log lines about rejected connections, per host
-	outsiders sync.Map                    // non-member's name -> time.Time of its first rejection
+	outsiders sync.Map                    // maps a non-member's name to the time.Time of its first rejection
 	done      chan struct{}               // closed by Close
 	running   sync.WaitGroup
 
@@ -40,7 +40,7 @@ type Mesh struct {
 
 	reloading sync.Mutex             // guards the next two fields
 	seen      pemfile.ChangeDetector // the certificate files as last read, whether accepted or not
-	refused   bool                   // the files last read were rejected
+	refused   bool                   // the files were rejected when they were last read
 
 	mu      sync.Mutex // guards the fields below; never held during I/O
 	closed  bool
@@ -60,8 +60,8 @@ type kind byte
 const (
 	kindRaft  kind = 'R'
 	kindCalls kind = 'C'
-	kindNew   kind = 0 // accepted, and not yet authenticated
-	kindOut   kind = 1 // dialled by this node; not subject to MaxConns
+	kindNew   kind = 0 // a link that was accepted, but is not yet authenticated
+	kindOut   kind = 1 // a link that this node dialled (MaxConns does not apply)
 )
 
 func (k kind) String() string {

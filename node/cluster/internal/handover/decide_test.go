@@ -42,7 +42,7 @@ func TestUnhealthyLeaderDecidesWhenToStepDown(t *testing.T) {
 		faults    health.Faults // the leader's faults
 		poll      pollResult
 		hasMuted  bool
-		dueAt     time.Time // the end of the delay, from the previous decision
+		dueAt     time.Time // when the delay ends, according to the previous decision
 		want      action
 		wantDueAt time.Time
 	}{

@@ -27,8 +27,10 @@ type EarlyElection struct {
 	Life      *lifecycle.Lifetime
 	Raft      TimerRaft
 	Candidacy *CandidacyGuard
-	Outage    func(name string) (time.Duration, error) // the error is that of the last call to the node, if it failed
-	LogEnd    func() (index, term uint64)
+	// Outage returns how long calls to the named node have gone unanswered. It also returns the last call's error, if that
+	// call was recent and got no response.
+	Outage func(name string) (time.Duration, error)
+	LogEnd func() (index, term uint64)
 
 	leaderGone bool // true while Raft's heartbeat timeout is lowered to LeaseTimeout
 	campaign   atomic.Pointer[campaign]
@@ -44,8 +46,10 @@ type campaign struct {
 
 // rival tracks another member, a potential competitor, during a campaign.
 type rival struct {
-	refused    atomic.Bool   // this node has rejected a pre-vote request from the rival
-	leaderless chan struct{} // closed at that rejection; the rival has lost the leader, so it now grants pre-votes
+	refused atomic.Bool // this node has rejected a pre-vote request from the rival
+	// leaderless is closed when refused is set. The request shows that the rival has lost the leader, so the rival now grants
+	// pre-votes.
+	leaderless chan struct{}
 }
 
 // ShortenTimeoutIfLeaderIsGone makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of

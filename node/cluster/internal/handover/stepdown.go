@@ -42,7 +42,7 @@ type StepDownController struct {
 	stepDownAt      time.Time // zero while there is no reason to step down
 	nextPollAt      time.Time
 	mutedWhenCutOff bool   // the node has muted itself once during the current network fault
-	minCommitToMute uint64 // commit index to reach before the node may force another election
+	minCommitToMute uint64 // the node may force another election only once the commit index reaches this value
 	lastCountedTerm uint64
 }
 

@@ -33,7 +33,7 @@ func (w *TransferWatchdog) recordNewTransfer() { w.newTransfer.Store(true) }
 func (w *TransferWatchdog) Run(leader Leader) {
 	ticker := time.Tick(w.Interval)
 
-	var blocked lifecycle.Stopwatch // runs for as long as every check finds writes rejected
+	var blocked lifecycle.Stopwatch // measures how long every check has found that writes are rejected
 	for {
 		select {
 		case <-ticker:

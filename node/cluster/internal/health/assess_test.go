@@ -17,7 +17,7 @@ func TestWorstFaultDeterminesHealthGrade(t *testing.T) {
 	full := Result{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
 	slow := Result{Ability: wire.AbilityStore, grade: wire.Impaired, err: errors.New("slow")}
 	noKey := Result{Ability: wire.AbilitySign, grade: wire.Impaired, err: errors.New("no key")}
-	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable} // a passing check; grade applies only if err is set
+	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable} // this check passes, because grade applies only if err is set
 	wasFull := func(ago time.Duration) map[wire.Ability]pastFailure {
 		return map[wire.Ability]pastFailure{wire.AbilityStore: {err: full.err, at: now.Add(-ago)}}
 	}

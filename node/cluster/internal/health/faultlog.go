@@ -12,8 +12,8 @@ import (
 // These periods say how long a follower may lag behind the commit index before the lag is logged. Lag is normal after a join,
 // restart or write burst.
 const (
-	quietPeriod   = 5 * time.Second // after this, log a warning
-	catchUpPeriod = time.Minute     // after this, log an error
+	quietPeriod   = 5 * time.Second // a longer lag is logged as a warning
+	catchUpPeriod = time.Minute     // a longer lag is logged as an error
 )
 
 // faultLog logs each fault when it begins, when it becomes an error, and when it ends.

@@ -23,7 +23,8 @@ type FreeSpaceGuard struct {
 	dir     string
 	reserve uint64
 
-	measuredAt atomic.Int64  // when Check last measured, as clock.SinceStart in ns; initially 0
+	// measuredAt is when Check last measured the free space. It holds a clock.SinceStart value in nanoseconds, and is 0 at first.
+	measuredAt atomic.Int64
 	free       atomic.Uint64 // the last measurement
 }
 
@@ -38,9 +39,10 @@ func NewFreeSpaceGuard(disk Disk, dir string, reservedBytes uint64) *FreeSpaceGu
 type WritePriority int
 
 const (
-	PriorityOrdinary  WritePriority = iota // uses none of the reserve
-	PriorityUrgent                         // a key recovery, which has a deadline, or a status change such as a suspension
-	PriorityEssential                      // a seal or another entry that the node creates itself; without seals, all proofs expire
+	PriorityOrdinary WritePriority = iota // a write that may use none of the reserve
+	PriorityUrgent                        // a key recovery (which has a deadline), or a status change such as a suspension
+	// PriorityEssential is for seals and the other entries that the node creates itself. Without seals, all proofs expire.
+	PriorityEssential
 )
 
 // floor returns the minimum free bytes at which a write of this priority is accepted.

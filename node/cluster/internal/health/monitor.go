@@ -118,13 +118,15 @@ func (m *Monitor) Run() {
 		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice.
 		// The exception is a clock fault that this loop has already logged, such as an offset from the other nodes. Omitting that
 		// fault would log a false recovery.
-		behind := m.Backlog.Fault() != nil // checked both before and after Assess, because the backlog can clear meanwhile
+		// Check the backlog both before and after Assess, because it can clear while Assess runs.
+		behind := m.Backlog.Fault() != nil
 		faults := m.Assess().AllFaults()
 		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 
-		if m.IsRemoved() { // the peers rightly reject this node's calls, and the removal is already logged
+		// The peers are right to reject the calls of a removed node, and the removal has already been logged.
+		if m.IsRemoved() {
 			return
 		}
 		onlyBehind := (behind || m.Backlog.Fault() != nil) && m.Storage.checkWritable() == nil

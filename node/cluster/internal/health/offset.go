@@ -38,7 +38,8 @@ func offsetFromMajority(
 	if len(offsets) < len(voters)/2+1 {
 		return 0, false
 	}
-	return -Median(offsets), true // the offsets are the others' clocks minus this node's, so invert the sign
+	// Each offset is another node's clock minus this node's clock, so invert the sign.
+	return -Median(offsets), true
 }
 
 // Median returns the median of offsets, which must not be empty. It sorts the slice.

@@ -17,7 +17,7 @@ import (
 // StorageCheck is the storage health check. It checks that this node can append and apply Raft entries fast enough. It watches the
 // node's real writes, and probes the disk with a small write of its own.
 type StorageCheck struct {
-	StallTimeout time.Duration // how long the storage may be slow or stuck before that is a fault
+	StallTimeout time.Duration // the storage has a fault if it is slow or stuck for this long
 	Space        *FreeSpaceGuard
 	Life         *lifecycle.Lifetime
 	Raft         Raft

@@ -27,7 +27,7 @@ const maxTrimBytes = 1 << 20
 
 const (
 	shrinkCheckInterval = 5 * time.Second
-	shrinkRetryDelay    = 10 * time.Minute // wait after a failed rewrite
+	shrinkRetryDelay    = 10 * time.Minute // how long to wait after a failed rewrite
 )
 
 // RaftLogCompactor truncates the Raft log and shrinks its file. It is safe for concurrent use.

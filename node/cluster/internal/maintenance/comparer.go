@@ -39,7 +39,7 @@ type StateComparer struct {
 	Quarantine *Quarantine
 
 	mu      sync.Mutex
-	differs map[string]bool // member name → whether its state differed in the last comparison
+	differs map[string]bool // by member name: whether the member's state differed in the last comparison
 }
 
 // Run compares the states once per Interval while this node leads. It returns when the node closes.
@@ -67,7 +67,7 @@ func (c *StateComparer) CompareOnce(ctx context.Context) {
 
 	for _, result := range results {
 		if result.Hash == "" {
-			continue // no response, so keep the previous result
+			continue // the member did not respond, so keep its previous result
 		}
 
 		differs := result.Hash != reference

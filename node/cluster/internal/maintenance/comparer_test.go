@@ -15,7 +15,7 @@ func TestStateComparisonUsesMajorityHash(t *testing.T) {
 
 	for _, tt := range []struct {
 		name       string
-		hashes     [4]string // in the order of members; "" means no response
+		hashes     [4]string // one hash per member, in order ("" means no response)
 		want       string
 		byMajority bool
 	}{

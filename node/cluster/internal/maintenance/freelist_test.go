@@ -11,7 +11,7 @@ func TestFreelistOverheadTriggersRaftLogRewrite(t *testing.T) {
 	for _, step := range []struct {
 		name    string
 		appends uint64 // cumulative count
-		free    int64  // bytes in free pages; the freelist takes 1/512 of that
+		free    int64  // bytes in free pages (the freelist's size is 1/512 of this)
 		want    bool
 	}{
 		// Up to 4 MiB of free pages count as harmless.

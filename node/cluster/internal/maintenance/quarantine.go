@@ -16,7 +16,7 @@ type Quarantine struct {
 	Life            *lifecycle.Lifetime
 	Raft            Raft
 	State           *state.Store
-	WriteMarkerFile func(reason error) error // writes the file that blocks a restart on this state
+	WriteMarkerFile func(reason error) error // writes the file that stops the node from restarting with this state
 }
 
 // StopAndBlockRestart stops the node with the given error, and writes a marker file that keeps it from starting on this state again.

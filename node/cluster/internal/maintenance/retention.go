@@ -13,7 +13,7 @@ import (
 // LowestIndexNeededLocally to the leader. The leader's replies pass the lowest index on to all nodes (RecordIndexNeededByPeer).
 // An index of 0 means that no entries are needed. RaftLogRetention is safe for concurrent use.
 type RaftLogRetention struct {
-	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
+	ProgressTimeout time.Duration            // how long a receiver may make no progress once its snapshot has been sent
 	Applied         func() uint64            // returns this node's applied index
 	MemberApplied   func(name string) uint64 // returns a member's last known applied index
 
@@ -25,9 +25,11 @@ type RaftLogRetention struct {
 
 // receiver is a member that is being sent a snapshot, or is catching up after one.
 type receiver struct {
-	index      uint64    // the snapshot's index; a leader that missed a reply resends entries from here
-	reached    uint64    // the receiver's applied index
-	progressAt time.Time // when the receiver last advanced, or the transfer ended; zero during the transfer
+	// index is the snapshot's Raft index. A leader that has missed a reply resends the entries from this index on.
+	index   uint64
+	reached uint64 // the receiver's applied index
+	// progressAt is when the receiver last advanced, or when the transfer ended. It is zero during the transfer.
+	progressAt time.Time
 }
 
 // peerIndex is the lowest Raft index that another node last reported as needed.
@@ -38,7 +40,8 @@ type peerIndex struct {
 
 const (
 	minProgressTimeout = 30 * time.Second // minimum time that a receiver gets to open its snapshot
-	peerIndexTTL       = 10 * time.Second // how long another node's report stays valid; longer than an election
+	// peerIndexTTL is how long another node's report stays valid. It is longer than an election takes.
+	peerIndexTTL = 10 * time.Second
 )
 
 // BeginSnapshotTransfer records that the snapshot at the given index is being sent to a member. The caller must call the returned

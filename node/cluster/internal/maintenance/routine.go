@@ -22,16 +22,18 @@ type PeriodicTasks struct {
 	FlushInterval time.Duration // the longest time between two flushes
 	FlushBytes    int64         // a flush is due once this many bytes have been applied since the last one
 
-	Life           *lifecycle.Lifetime
-	Log            *raftlog.Log
-	StateDir       *fsm.Dir // nil if this node cannot install snapshots
-	Machine        *fsm.Machine
-	Clock          *clock.Monitor
-	Compactor      *RaftLogCompactor
-	Quarantine     *Quarantine
-	DurableIndex   func() (uint64, error) // returns the state's durable index
-	ProbeDisk      func() error           // probes the state's disk
-	ProposeDueTick func()                 // on the leader, appends an entry that advances time, if scheduled work in the state is due
+	Life         *lifecycle.Lifetime
+	Log          *raftlog.Log
+	StateDir     *fsm.Dir // nil if this node cannot install snapshots
+	Machine      *fsm.Machine
+	Clock        *clock.Monitor
+	Compactor    *RaftLogCompactor
+	Quarantine   *Quarantine
+	DurableIndex func() (uint64, error) // returns the state's durable index
+	ProbeDisk    func() error           // probes the state's disk
+	// ProposeDueTick appends an entry that advances registry time, if this node is the leader and the state has scheduled work
+	// that is due.
+	ProposeDueTick func()
 }
 
 // Run runs the tasks until the node closes or fails. A task that fails is retried in the next round.
@@ -63,10 +65,11 @@ func (r *PeriodicTasks) Run() {
 
 // flushRecord describes the last flush of the state that PeriodicTasks has seen.
 type flushRecord struct {
-	at        time.Time
-	probed    time.Time // when the disk was last written, by that flush or by a probe
-	durable   uint64    // the state's durable index after that flush
-	unflushed int64     // Machine.UnflushedBytes at that time; Pebble's own flushes do not reset that count
+	at      time.Time
+	probed  time.Time // when the disk was last written, by that flush or by a probe
+	durable uint64    // the state's durable index after that flush
+	// unflushed is the value of Machine.UnflushedBytes after that flush. Pebble's own flushes do not reset that counter.
+	unflushed int64
 }
 
 // flushIfDue flushes the state if too much time has passed, or too many bytes were applied, since the last flush.
@@ -102,7 +105,7 @@ func (r *PeriodicTasks) flushIfDue(last flushRecord) flushRecord {
 }
 
 func (r *PeriodicTasks) newFlushRecord() flushRecord {
-	durable, _ := r.DurableIndex() // 0 on error, which never postpones a flush
+	durable, _ := r.DurableIndex() // an error yields index 0, and index 0 never postpones a flush
 	now := time.Now()
 	return flushRecord{at: now, probed: now, durable: durable, unflushed: r.Machine.UnflushedBytes()}
 }

@@ -12,9 +12,12 @@ import (
 //
 // In both cases, the remaining 1/6 is slack.
 type ScrubSchedule struct {
-	Period        time.Duration // minimum time between passes, and minimum age at which Raft entries are removed
-	Deadline      time.Duration // time within which erased data must be gone; at least three periods
-	MaxPassPeriod time.Duration // maximum time between passes; from Period to a third of Deadline
+	// Period is the minimum time between passes. It is also the minimum age at which Raft entries are removed.
+	Period time.Duration
+	// Deadline is the time within which erased data must be gone. It is at least three times Period.
+	Deadline time.Duration
+	// MaxPassPeriod is the maximum time between passes. It lies between Period and a third of Deadline.
+	MaxPassPeriod time.Duration
 }
 
 // The time between passes grows by one Period for each bytesPerPeriod of state. A smaller state is scrubbed in one step.

@@ -23,7 +23,7 @@ func TestLargerStateIsScrubbedLessOften(t *testing.T) {
 		{name: "fifty million, hourly", schedule: hourly, bytes: 60 << 30, period: time.Hour, takes: 30 * time.Minute},
 	} {
 		period := tt.schedule.passPeriod(tt.bytes)
-		takes := tt.schedule.stepDelay(tt.bytes, 1) // progress 1 is the end of the pass
+		takes := tt.schedule.stepDelay(tt.bytes, 1) // a progress of 1 means the end of the pass
 		if period != tt.period || takes != tt.takes {
 			t.Errorf("%s: a pass of %v every %v, want %v every %v", tt.name, takes, period, tt.takes, tt.period)
 		}

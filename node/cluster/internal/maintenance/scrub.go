@@ -180,7 +180,8 @@ func (s *Scrubber) recordProgress(ctx context.Context) error {
 	if err := s.State.DequeueErasures(ctx, clean); err != nil {
 		return err
 	}
-	return s.Scrubs.SetScrubbedIndex(clean) // persisted last, so that an interrupted call is repeated
+	// Persist the index last, so that the work is repeated if this call is interrupted.
+	return s.Scrubs.SetScrubbedIndex(clean)
 }
 
 // The method "recorded" returns the persisted index up to which all files are clean. If that index is past the last erasure, it

@@ -53,9 +53,10 @@ func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	if s.State.LastErasureIndex() <= s.logCleanIndex() {
 		return nil
 	}
-	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, which relies on its leader to do this
+	_, _ = s.ensureEntryAfterErasure(ctx) // on a follower this call fails, and the leader appends the entry instead
 
-	if time.Since(last.rewriteAt) < s.logRewriteInterval() { // throttles failed rewrites too, which are just as costly
+	// The interval also applies after a failed rewrite, which costs as much as a successful one.
+	if time.Since(last.rewriteAt) < s.logRewriteInterval() {
 		return last.rewriteErr
 	}
 	through, err := s.lastRemovable(minAge)
@@ -85,7 +86,8 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 
 	needed := s.Retention.LowestIndexNeededInCluster()
 	if s.Leader.Leading() == nil && !s.Retention.hasRecentPeerIndex() {
-		needed = first // keep everything: a node that has just started or has no leader may not know of a transfer
+		// Keep all entries. A node that has just started, or has no leader, may be unaware of a snapshot transfer.
+		needed = first
 	}
 
 	// Also keep the last entry that a follower already has, because Raft reads that entry's term before sending the next entry.

@@ -48,7 +48,7 @@ func (w *Watchdog) Run() {
 // hung write appears slow to several consecutive checks.
 type stallDetector struct {
 	timeout  time.Duration
-	observed lifecycle.Stopwatch // how long the checks have seen the current write as slow
+	observed lifecycle.Stopwatch // measures how long the checks have found the current write to be slow
 }
 
 // interval returns how often the method "hangs" must be called.

@@ -11,8 +11,8 @@ import (
 func TestProcessPauseIsNotMistakenForHungDisk(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		elapsed []time.Duration // seconds that the write has taken, at each check
-		hangs   bool            // expected at the last check; earlier checks must report false
+		elapsed []time.Duration // for each check, how many seconds the write has taken so far
+		hangs   bool            // the expected result of the last check (earlier checks must report false)
 	}{
 		"a hung disk":               {[]time.Duration{1, 3, 5, 7, 9}, true},
 		"a pause":                   {[]time.Duration{0, 60, 61}, false},

@@ -27,7 +27,8 @@ func (c *Changer) ReadmitAsNonvoter(ctx context.Context, nodeName string, proces
 	if term == nil {
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
-	if !startup.IsMember(c.Raft.Members(), nodeName) { // checked before locking, so a removed node cannot block changes
+	// Check membership before taking the lock, so that a removed node cannot block changes.
+	if !startup.IsMember(c.Raft.Members(), nodeName) {
 		return startup.AdmitReply{}, notMemberError(nodeName)
 	}
 	if err := c.lock(ctx); err != nil {

@@ -51,7 +51,8 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	lastUnblocked := time.Now() // the last time that the member had no blocker
 	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
-		members := c.Data.Members() // the committed members; Raft.Members may be uncommitted
+		// Use the committed members, because Raft.Members may include an uncommitted change.
+		members := c.Data.Members()
 		votes = slices.Contains(startup.VoterNames(members), name)
 		isMember := startup.IsMember(members, name)
 		if wasMember && !isMember {

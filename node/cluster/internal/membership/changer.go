@@ -69,7 +69,7 @@ type Changer struct {
 	Leader   LeadershipView
 	Reads    ReadBarrier
 	Handover LeadershipTransferer
-	Overview func(context.Context) wire.Overview // fetches all members' status from the leader
+	Overview func(context.Context) wire.Overview // fetches the status of all members from the leader
 
 	// Changing is the lock that serializes membership changes on the leader.
 	Changing *semaphore.Weighted

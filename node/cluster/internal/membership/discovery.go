@@ -131,7 +131,7 @@ func (d *Discovery) silentNodes() []string {
 	}
 	leader := d.Raft.LeaderName()
 	if leader != "" && leader != d.Name {
-		return nil // a follower leaves the hellos to its leader
+		return nil // the leader sends the hellos, so a follower sends none
 	}
 
 	reports := d.Reports.All()

@@ -26,12 +26,12 @@ type HelloExchanger interface {
 type DuplicateDetector struct {
 	Life      *lifecycle.Lifetime
 	HasRun    func() (bool, error) // reports whether this node has data from a running cluster
-	CopyError func() error         // returns the error with which a duplicate stops
+	CopyError func() error         // returns the error with which this node stops if it is a duplicate
 	Others    HelloExchanger
 
 	// The maps are keyed by node name.
 	mu        sync.Mutex
-	original  map[string]uint64 // the ID of the process at the node's address
+	original  map[string]uint64 // the ID of the process that responds at the node's address
 	duplicate map[string]uint64 // the ID of another process that used the name
 	checking  map[string]bool   // findOriginal is running
 }

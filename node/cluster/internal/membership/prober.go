@@ -102,7 +102,7 @@ func helloWithRetry(ctx context.Context, prober peerrpc.AddressProber, name, add
 			err = peerrpc.DecodeReply(reply, &hello)
 			return hello, err
 		}
-		if lastErr == nil || ctx.Err() == nil { // prefer an earlier error to the final timeout
+		if lastErr == nil || ctx.Err() == nil { // an earlier error is more useful than the final timeout, so keep it
 			lastErr = err
 		}
 

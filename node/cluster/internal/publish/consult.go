@@ -36,7 +36,7 @@ func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.Lead
 		return err
 	}
 	c.updateClient(term)
-	if c.client == nil || c.consulted { // no witnesses, or already consulted in this term
+	if c.client == nil || c.consulted { // there are no witnesses, or they were already consulted in this term
 		return nil
 	}
 

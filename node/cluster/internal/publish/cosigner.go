@@ -41,13 +41,16 @@ type WitnessConfigFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Only the Sealer's goroutine uses a CosignatureCollector. The exceptions are UnwitnessedCheckpointCount and Failure, which any
 // goroutine may call.
 type CosignatureCollector struct {
-	Name          string // this node's name
-	LogSigner     *logsigner.Signer
-	Witnesses     WitnessConfigFunc // nil if none are configured
-	Zone          ZoneVersionFunc   // nil if the node follows no root zone (the signed list of all registries)
-	QuorumTimeout time.Duration     // after this wait, a checkpoint is published without a quorum of cosignatures
-	MaxUnsealed   uint64            // a checkpoint is abandoned once this many newer entries wait for the next seal
-	Event         event.Reporter
+	Name      string // this node's name
+	LogSigner *logsigner.Signer
+	Witnesses WitnessConfigFunc // nil if no witnesses are configured
+	Zone      ZoneVersionFunc   // nil if the node follows no root zone (the signed list of all registries)
+	// QuorumTimeout is how long to wait for a quorum of cosignatures. After that, the checkpoint is published without a quorum.
+	QuorumTimeout time.Duration
+	// MaxUnsealed limits the newer entries that may wait for the next seal. When the limit is reached, the current checkpoint is
+	// abandoned.
+	MaxUnsealed uint64
+	Event       event.Reporter
 
 	Life             *lifecycle.Lifetime
 	State            *state.Store
@@ -66,7 +69,7 @@ type CosignatureCollector struct {
 	maxSignedIsExact bool // consultation.MaxSignedSize is exact rather than an upper bound
 	consulted        bool // a quorum of witnesses has responded
 
-	waitingSince time.Time // start of the wait for a cosignature quorum; zero if not waiting
+	waitingSince time.Time // when the wait for a quorum of cosignatures began, or zero if not waiting
 	lacksQuorum  bool      // this node's last checkpoint got too few cosignatures
 	unwitnessed  atomic.Uint64
 	lastClient   atomic.Pointer[logsigner.WitnessClient] // copy of c.client that other goroutines may read
@@ -123,7 +126,8 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 
 	// An operator can overrule a witness's objection. The overruling expires once the witness cosigns again, so that a later
 	// objection from the same witness blocks signing again.
-	_ = c.client.ExpireOverruledObjections(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
+	// If this call cannot write, the next call of checkObjections reports the error.
+	_ = c.client.ExpireOverruledObjections(c.Objections.Store, checkpoint.Origin)
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum
 	c.lacksQuorum = !c.trust.IsQuorum(signers)
@@ -132,7 +136,7 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 	}
 
 	switch {
-	case quorum && c.lacksQuorum && !lackedQuorum: // log only the first of several in a row
+	case quorum && c.lacksQuorum && !lackedQuorum: // log only the first of several consecutive checkpoints that lack a quorum
 		const what = "the root zone's witnesses and auditors do not cosign: checkpoints are published with only the quorum " +
 			"of the setting 'witnesses', and clients of the zone refuse all proofs"
 		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)

@@ -26,7 +26,7 @@ type testNode struct {
 
 	term        *lifecycle.LeaderTerm    // nil if the node does not lead
 	configIndex uint64                   // index of the current Raft configuration
-	replies     map[string]RootHashReply // keyed by voter; a voter without an entry is down
+	replies     map[string]RootHashReply // each voter's reply (a voter that is missing here is down)
 	quarantined error
 	next        proof.Checkpoint // checkpoint of the latest seal
 }

@@ -51,7 +51,7 @@ func (c *CosignatureCollector) largestSigned(ctx context.Context, timeline uint6
 		size = max(size, last.Size)
 		// last.ConfigIndex is the index of the configuration under which the voter signed, or 0 if that is unknown.
 		if configIndex > 0 && last.ConfigIndex == configIndex {
-			complete = true // signed under the current configuration
+			complete = true // this voter has signed under the current configuration
 		}
 	}
 

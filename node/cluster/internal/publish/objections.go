@@ -82,7 +82,8 @@ func (o *WitnessObjections) exchange(theirs []logsigner.Objection) []logsigner.O
 	if o.Store == nil {
 		return nil
 	}
-	_ = o.Store.Add(theirs...) // if the write fails, Store keeps them in memory, and o.check reports the error
+	// If the write fails, Store keeps the objections in memory, and o.check reports the error.
+	_ = o.Store.Add(theirs...)
 	return o.Store.ForOrigin(o.origin())
 }
 

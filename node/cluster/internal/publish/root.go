@@ -112,7 +112,7 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 	defer cancel()
 
 	index, _ := r.State.AppliedIndexAndTerm()
-	ownObjections := r.Objections.exchange(nil) // with nil, exchange only reads
+	ownObjections := r.Objections.exchange(nil) // given nil, exchange adds nothing and only returns this node's objections
 	request := RootHashRequest{Index: index, Objections: ownObjections}
 	voters := startup.VoterNames(r.Raft.Members())
 
@@ -133,7 +133,7 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 		case <-ctx.Done():
 		}
 		if reply.Size != checkpoint.Size {
-			continue // no reply, or the voter's log has another size, so its hash cannot be compared
+			continue // there is no hash to compare, because the voter did not reply or its log has another size
 		}
 
 		votes[reply.Root]++

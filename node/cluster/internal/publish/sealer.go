@@ -45,7 +45,7 @@ type Sealer struct {
 	Publisher *Publisher
 
 	// Only the goroutine of Run uses these fields.
-	backfilling bool                 // the last backfill step left more to do
+	backfilling bool                 // the last backfill step did not finish the backfill
 	dryRunErr   error                // the last result of dryRun's trial seal
 	loggedZone  registry.ZoneVersion // the last root zone version known to be in the log
 }
@@ -62,7 +62,8 @@ func (s *Sealer) Run() {
 
 	for {
 		// Subscribe before PublishAndProposeSeal reads the log, so that no entry is missed between the two calls.
-		const wakeOnSeals = false // a seal needs no further seal, so wake only for clients' writes
+		// Wake only for clients' writes, because a seal does not itself need to be sealed.
+		const wakeOnSeals = false
 		grown := s.State.NextAppendSignal(wakeOnSeals)
 		pause, wakeOnGrowth := s.PublishAndProposeSeal(ctx)
 		if !wakeOnGrowth {
@@ -139,7 +140,8 @@ func (s *Sealer) dryRun() error {
 	if !s.IsSoleVoter() {
 		return nil
 	}
-	if !errors.Is(s.dryRunErr, merkle.Damaged) { // damage is permanent, and each retry would read more entries
+	// Do not retry after damage was found. The damage is permanent, and each retry would read more entries.
+	if !errors.Is(s.dryRunErr, merkle.Damaged) {
 		s.dryRunErr = s.State.DryRunSeal()
 	}
 
@@ -167,7 +169,7 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	if err == nil {
 		err = s.Writer.Propose(ctx, term, proposal)
 	}
-	if err == nil || errors.Is(err, registry.Conflict) { // Conflict: the log has this version or a later one already
+	if err == nil || errors.Is(err, registry.Conflict) { // Conflict means that the log already has this version or a later one
 		s.loggedZone = zone
 	}
 }
@@ -185,11 +187,11 @@ func (s *Sealer) backfill() time.Duration {
 		return 0
 	}
 
-	if err != nil && s.State.CorruptionError() == nil { // package maintenance handles a damaged file
+	if err != nil && s.State.CorruptionError() == nil { // the "maintenance" package handles a damaged file
 		s.Life.Fail(err)
 	}
 	if err == nil && wasBackfilling {
-		_ = s.Machine.Flush() // persist the finished backfill in case of a crash
+		_ = s.Machine.Flush() // flush, so that the finished backfill survives a crash
 	}
 	return idleInterval
 }

@@ -32,7 +32,7 @@ var errNoKey = errors.New("this node has no checkpoint-key: " +
 type Signer struct {
 	LogSigner    *logsigner.Signer // nil if this node has no checkpoint key
 	Replica      bool
-	StallTimeout time.Duration // how long signing may be slow before that is a fault
+	StallTimeout time.Duration // signing has a fault if it is slow for this long
 	State        *state.Store
 
 	// EndedTimeline is the number of the timeline that was ended by a restore or a recovery, or 0. The state holds the old

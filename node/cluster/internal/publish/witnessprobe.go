@@ -30,7 +30,7 @@ const witnessProbeInterval = 4 * time.Second
 // must consult the witnesses before it signs anything.
 type WitnessProbe struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
-	Witnesses WitnessConfigFunc // nil if none are configured
+	Witnesses WitnessConfigFunc // nil if no witnesses are configured
 	Replica   bool
 	Life      *lifecycle.Lifetime
 	State     *state.Store
@@ -154,7 +154,7 @@ func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport
 func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return errors.New("its URL is not valid") // omit err: it quotes the URL, which may contain a password
+		return errors.New("its URL is not valid") // omit err, because it quotes the URL and the URL may contain a password
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {

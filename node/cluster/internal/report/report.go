@@ -24,19 +24,20 @@ const (
 
 // Report is the status of one node. It is the request of peerrpc.MethodFollowerReport, so the CBOR keys are a wire format.
 type Report struct {
-	Term              uint64                `cbor:"1,keyasint"`
-	Applied           uint64                `cbor:"2,keyasint"`
-	DurableIndex      uint64                `cbor:"3,keyasint"` // index up to which the state is flushed to disk
-	LastIndex         uint64                `cbor:"4,keyasint"` // index of the last Raft entry, stored or applied
-	LastTerm          uint64                `cbor:"5,keyasint"` // term of that entry
-	Clock             registry.Millis       `cbor:"6,keyasint"` // the node's wall clock
-	MaxClusterVersion uint32                `cbor:"7,keyasint"` // highest cluster version that its release supports
-	Version           string                `cbor:"8,keyasint"`
-	Replica           bool                  `cbor:"9,keyasint"`
-	Reach             startup.HighWaterMark `cbor:"10,keyasint"`           // last applied entry, to detect a later rollback
-	ProcessID         uint64                `cbor:"11,keyasint"`           // detects two processes that use one node name
-	ClockWarning      string                `cbor:"12,keyasint,omitempty"` // why the node's clock may be wrong
-	UnloggedEntries   uint64                `cbor:"13,keyasint,omitempty"` // log entries not yet in its Merkle tree
+	Term              uint64          `cbor:"1,keyasint"`
+	Applied           uint64          `cbor:"2,keyasint"`
+	DurableIndex      uint64          `cbor:"3,keyasint"` // index up to which the state is flushed to disk
+	LastIndex         uint64          `cbor:"4,keyasint"` // index of the last Raft entry, stored or applied
+	LastTerm          uint64          `cbor:"5,keyasint"` // term of that entry
+	Clock             registry.Millis `cbor:"6,keyasint"` // the node's wall clock
+	MaxClusterVersion uint32          `cbor:"7,keyasint"` // highest cluster version that the node's release supports
+	Version           string          `cbor:"8,keyasint"`
+	Replica           bool            `cbor:"9,keyasint"`
+	// Reach is the node's last applied entry. It is used to detect a later rollback of the node's data.
+	Reach           startup.HighWaterMark `cbor:"10,keyasint"`
+	ProcessID       uint64                `cbor:"11,keyasint"`           // reveals when two processes use the same node name
+	ClockWarning    string                `cbor:"12,keyasint,omitempty"` // why the node's clock may be wrong
+	UnloggedEntries uint64                `cbor:"13,keyasint,omitempty"` // log entries that are not yet in the node's Merkle tree
 
 	Health        wire.Fitness       `cbor:"14,keyasint,omitempty"` // the node's overall health
 	Faults        []wire.HealthFault `cbor:"15,keyasint,omitempty"`
@@ -52,8 +53,8 @@ type Report struct {
 	// RefusesSnapshot is set if the node lacks the disk space to catch up. Faults has the details.
 	RefusesSnapshot bool `cbor:"22,keyasint,omitempty"`
 
-	Stale      bool `cbor:"23,keyasint,omitempty"` // its state may be too old for bounded reads
-	OnlyBehind bool `cbor:"24,keyasint,omitempty"` // its only store fault is a backlog of entries to apply
+	Stale      bool `cbor:"23,keyasint,omitempty"` // the node's state may be too old for bounded reads
+	OnlyBehind bool `cbor:"24,keyasint,omitempty"` // the node's only storage fault is a backlog of unapplied entries
 }
 
 // ReceivedReport is a Report as the leader received it.
@@ -69,7 +70,7 @@ type ReceivedReport struct {
 type LatestReports struct {
 	mu        sync.Mutex
 	latest    map[string]ReceivedReport
-	forgotten map[string]time.Time // the time of each node's last Forget
+	forgotten map[string]time.Time // when Forget was last called for each node
 }
 
 func (t *LatestReports) Put(nodeName string, received ReceivedReport) {

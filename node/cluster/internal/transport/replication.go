@@ -19,7 +19,7 @@ import (
 type ReplicationTracker struct {
 	Name            string // this node's name
 	ElectionTimeout time.Duration
-	StallTimeout    time.Duration // how long entries may go unacknowledged before that is a fault
+	StallTimeout    time.Duration // replication has a fault if entries go unacknowledged for this long
 	Raft            Raft
 
 	mutedTerm atomic.Uint64
@@ -33,7 +33,7 @@ type ReplicationTracker struct {
 type stream struct {
 	term            uint64
 	heartbeats      atomic.Uint64             // number of heartbeats that the follower has acknowledged
-	backingOff      atomic.Bool               // the last append was lost or rejected, so Raft delays the next
+	backingOff      atomic.Bool               // the last append was lost or rejected, so Raft delays the next append
 	inFlightSince   atomic.Pointer[time.Time] // nil if no append is in flight
 	unansweredSince atomic.Pointer[time.Time] // nil if the last append got a response
 	lastErr         lifecycle.LastError       // result of the last append

@@ -34,7 +34,7 @@ func (f *FilteringTransport) InstallSnapshot(
 		what := fmt.Sprintf("node %s needs a copy of the state, and cannot take it: %v", id, err)
 		f.Event(event.SnapshotNotSent, what, "member", id, "error", err)
 		if snapshot, ok := data.(io.Closer); ok {
-			_ = snapshot.Close() // release its hard links, which keep old SSTables on disk
+			_ = snapshot.Close() // release the snapshot's hard links, because they keep old SSTables on disk
 		}
 		f.waitForRoom(id, request)
 		return err
