@@ -143,7 +143,7 @@ func (c *answerCache) afterFailure(ctx context.Context, country registry.Country
 	failure.Country = country
 
 	if c.mayUseCache(q) && failure.Kind.outage() {
-		reg, _ = c.reloadTrust(ctx, country, reg) // meanwhile, another call may have stored an answer under a newer root zone
+		reg, _ = c.reloadTrust(ctx, country, reg) // another call may just have stored an answer under a newer root zone
 		if a := c.staleFallback(c.store.forCountry(country, nil), id, reg); a != nil {
 			return a.withZoneStatus(reg), nil
 		}

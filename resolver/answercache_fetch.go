@@ -39,7 +39,8 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	})
 
 	switch {
-	case ctx.Err() != nil: // the fetch is never started, so waiting for it fails at once
+	// The fetch is not started in this case, so waiting for it fails at once.
+	case ctx.Err() != nil:
 		return fetch, nil
 	case sharesFresh:
 		return c.fresh.JoinOrEnqueue(c.fetchName(country, id, reg, q), fetch), nil
@@ -120,7 +121,9 @@ func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation
 			}
 
 			kept := *a
-			if a.partial { // a zero sum never matches, so the answer serves only as a fallback, with its strands withheld
+			// A zero sum never matches the stored counts. The answer therefore serves only as a fallback, with its strands
+			// withheld.
+			if a.partial {
 				kept.countSum = 0
 				kept.Extensible = nil
 			}
@@ -151,7 +154,8 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return err
 	})
 
-	if failure == nil && found.lost { // the record itself is valid, so its answer stays cached, with the strand withheld
+	// The record itself is valid. Its answer therefore stays cached, with the affected strand withheld.
+	if failure == nil && found.lost {
 		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
 			"a change to a strand or its provider was lost when the registry was restored. "+
 			"Whoever made that change must sign it again", id)

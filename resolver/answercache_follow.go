@@ -74,7 +74,7 @@ func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 
 	decide := func(subjects []merkle.Key) follow.ChangeStatus {
 		facts := state.table.SummarizeChanges(subjects...)
-		facts.To = state.proof.Size // the table may have grown beyond that checkpoint
+		facts.To = state.proof.Size // the table may already cover more entries than state.proof
 		return follow.ChangeStatusSince(facts, a.Proof.Size)
 	}
 	return logChanges{w, state, decide(a.ownSubjects()), decide(a.providerSubjects())}
@@ -106,7 +106,8 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 	if changes.state.polled.After(a.fetched) {
 		a.fetched = changes.state.polled
 	}
-	if a.FinalAt < a.Proof.AsOf { // the recovery window has ended; the log has no leaf for that event
+	// The log has no leaf for the end of a recovery window, so clear FinalAt here.
+	if a.FinalAt < a.Proof.AsOf {
 		a.FinalAt = 0
 	}
 }

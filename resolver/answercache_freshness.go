@@ -63,10 +63,10 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 		return nil
 	}
 	changes := c.fetcher.logChangesOf(a, nil)
-	c.extend(a, changes) // so that the answer's age is measured from the last poll
+	c.extend(a, changes) // measure the answer's age from the last poll
 
 	facts := c.factsOf(a, log, reg)
-	if !c.servesInOutage(facts) { // checked early, so that completeCounts never runs for an unusable answer
+	if !c.servesInOutage(facts) { // check this first, so that completeCounts never runs for an unusable answer
 		return nil
 	}
 	facts.RecordChanged, facts.ProviderChanged = s.changesOf(a, changes)

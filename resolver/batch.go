@@ -22,7 +22,7 @@ type Batch struct {
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.prefetch.life, b.prefetch.end = context.WithCancel(r.fetcher.runner.Context())
-	b.prefetch.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
+	b.prefetch.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // built only on a cache miss
 
 	// Prefetch a proof only if Find will request it from the country in the identifier. So skip records that are cached, and
 	// passports that are known to have moved.

@@ -25,7 +25,7 @@ import (
 // list that createBatch returns, the third group has four identifiers, and begins with Alice.
 const (
 	aliceIndex = 5
-	groupEnd   = 8 // the last index of that group
+	groupEnd   = 8 // the last index of the third group
 )
 
 // createBatch creates ten passports. It returns their identifiers, plus Alice's, an unknown one, a duplicate and an invalid one.
@@ -174,9 +174,11 @@ func TestBadLineInBatchResponseAffectsOnlyItsLookup(t *testing.T) {
 	want := f.resolveAll(f.resolver, dids, false, nil)
 
 	for name, c := range map[string]struct {
-		edit    func([][]byte) [][]byte // applied to the response for the group that begins with Alice
-		alone   int64                   // expected single-bundle requests, besides those for the first identifier and the provider
-		refused bool                    // whether Alice's lookup must fail
+		edit func([][]byte) [][]byte // applied to the response for the group that begins with Alice
+		// alone is the expected number of requests for a single bundle. It excludes the requests for the first identifier and the
+		// provider.
+		alone   int64
+		refused bool // whether Alice's lookup must fail
 	}{
 		"honest": {edit: func(l [][]byte) [][]byte { return l }, alone: 0, refused: false},
 		"empty": {
@@ -296,7 +298,7 @@ func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 		f.publish()
 		f.options.Refresh = -1
 		f.restart()
-		f.mustResolve(f.Vault) // cache the provider: fetching it later would reveal the change
+		f.mustResolve(f.Vault) // cache the provider now, because a later fetch would reveal the change
 
 		got := f.resolveAll(f.resolver, dids, true, func(did string) {
 			if did == string(f.Alice) {
@@ -316,7 +318,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 		f := newFixture(t, nil)
 		f.options.Refresh = time.Second
 		dids := f.createBatch()
-		f.mustResolve(f.Vault) // cache the provider: fetching it later would reveal the change
+		f.mustResolve(f.Vault) // cache the provider now, because a later fetch would reveal the change
 		q := Query{Batch: f.resolver.NewBatch(dids), Fresh: fresh}
 		defer q.Batch.Close()
 		for _, did := range dids[:aliceIndex] {

@@ -43,23 +43,29 @@ type Shelf string
 
 // The namespaces of a Cache.
 const (
-	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after LongestStale
-	Counts   Shelf = "counts"   // 45 bytes for each record or strand ever proved to exist, plus 111 for a record that has changed
+	Answers Shelf = "answers" // lookup results of about 700 bytes each, which are useless after LongestStale
+	// Counts takes 45 bytes for each record or strand that was ever proved to exist. A record that has changed takes 111 bytes
+	// more.
+	Counts   Shelf = "counts"
 	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
 	Logs     Shelf = "logs"     // each log's largest checkpoint, and each country's current log and removed keys
 	Evidence Shelf = "evidence" // proofs of a log's misbehaviour, for audit.Check: see EvidenceKey
-	Unproved Shelf = "unproved" // each log's last two checkpoints for which a node gave no valid consistency proof
+	Unproved Shelf = "unproved" // for each log, the last two checkpoints that came without a valid consistency proof
 )
 
 // store wraps the Cache with this process's locks and version counters. All layers share one store.
 type store struct {
-	cache       Cache
-	exclusive   bool                        // see Options.ExclusiveCache
-	absent      *Memory                     // negative cache; separate, so that a flood of unknown identifiers evicts no real answer
-	versions    [versionSlots]atomic.Uint32 // indexed by key hash; incremented on each write, so that readers can detect changes
-	writing     [1 << 12]sync.Mutex         // striped record locks: see countryStore.lock
-	swapping    sync.Map                    // country -> chan struct{}, used as a lock with a cancellable wait: see compareAndSwap
-	generations generations                 // detects a call of Forget during a fetch
+	cache     Cache
+	exclusive bool // see Options.ExclusiveCache
+	// absent is the negative cache. It is separate, so that a flood of unknown identifiers cannot evict real answers.
+	absent *Memory
+	// versions holds counters, indexed by the hash of a key. Each write increments the key's counter, so that readers can detect
+	// changes.
+	versions [versionSlots]atomic.Uint32
+	writing  [1 << 12]sync.Mutex // striped record locks: see countryStore.lock
+	// swapping maps each country to a chan struct{}. compareAndSwap uses the channel as a lock whose wait can be cancelled.
+	swapping    sync.Map
+	generations generations // detects a call of Forget during a fetch
 }
 
 func newStore(c Cache, exclusive bool) *store {

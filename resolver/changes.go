@@ -141,7 +141,8 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	}
 
 	end := state.position
-	facts := state.table.SummarizeChanges() // read first, so that state.contradicts sees every leaf that these facts cover
+	// Read the facts before calling state.contradicts, so that the call sees every leaf that the facts cover.
+	facts := state.table.SummarizeChanges()
 	if pos.Log != end.Log || state.contradicts(pos) {
 		if pos.Content.UnixSeconds() > end.Content.UnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
 			return notYetKnown
@@ -149,7 +150,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 		return lostTrack
 	}
 
-	facts.To = end.Size // the table may have grown beyond that checkpoint
+	facts.To = end.Size // the table may already cover more leaves than end
 	if pos.Size > facts.To || facts.LastBarrier > facts.To {
 		return notYetKnown
 	}
@@ -172,7 +173,7 @@ func (f *followed) contradicts(pos logPosition) bool {
 	if pos.Log != f.position.Log {
 		return false
 	}
-	if pos.Size > f.position.Size { // within one log, time never goes back
+	if pos.Size > f.position.Size { // a larger log cannot have an earlier time on the same branch
 		return pos.Content.UnixSeconds() < f.position.Content.UnixSeconds()
 	}
 

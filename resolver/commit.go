@@ -83,7 +83,8 @@ func (l *lookup) commit(a *answer, requested bool) error {
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if pending, ok := l.pending[k]; ok && !slices.Contains(subjects, k) {
 			subjects = append(subjects, k)
-			if before.Count > 0 { // the first answer for a record replaces nothing, so it needs no copy of the counts
+			// A record's first answer replaces no older answer, so it needs no copy of the counts.
+			if before.Count > 0 {
 				a.Due = append(a.Due, pendingCount{proof.Bytes32(k), pending.Bytes()})
 			}
 		}

@@ -24,7 +24,7 @@ import (
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {
 	Sealed proof.Sealed  `json:"sealed"`
-	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file that was in use when the witnesses were queried
+	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file with which the witnesses were queried
 }
 
 // checkCheckpoint checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest. It
@@ -104,7 +104,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 		err = audit.CompareSeals(l.signers, known, s)
 	case known.Log != "" && known.Seal.Epoch == c.Epoch: // the same log, signed with a key that has since been replaced
 		k, err = (&proof.Bundle{Log: known.Log}).Checkpoint()
-	default: // no checkpoint is stored, or it is from a previously trusted registry with the same name
+	default: // no checkpoint is stored, or the stored one is from a formerly trusted registry with the same name
 		return false, nil
 	}
 	if err != nil {
@@ -179,7 +179,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 
 	// Assume a restore if this log has the same host as one of the country's trusted logs, and a higher timeline number than all
 	// of them.
-	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // cannot fail: verification has already parsed it
+	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // cannot fail: verification has already parsed the checkpoint
 	host, _, _ := strings.Cut(c.Origin, "/")
 	_, timeline := proof.SplitOrigin(c.Origin)
 	restored := false

@@ -24,7 +24,7 @@ import (
 // evidence, and distrusts the log. The fixture's Fork method copies the registry, and Seal signs a checkpoint.
 func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
-		grow  int         // entries on the forked branch; the honest one gets 300
+		grow  int         // entries added to the forked branch; the honest branch gets 300
 		epoch uint64      // timeline number of the forked branch
 		claim audit.Claim // what the evidence must prove
 	}{

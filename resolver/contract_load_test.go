@@ -112,9 +112,9 @@ func unevenResponses(r *run) []call {
 // quarter of the breaker's probes succeed.
 func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
 	mayFailPercent := map[frontEnd]int{
-		httpServer: 70, // 40 to 45% of the responses arrive within its 3 s deadline
+		httpServer: 70, // 40 to 45% of the responses arrive within the server's 3 s deadline
 		goPackage:  1,
-		command:    0, // its timeout leaves time for both round trips
+		command:    0, // the command's timeout leaves time for both round trips
 	}
 
 	for front, calls := range callsAt {
@@ -209,7 +209,7 @@ func halfQuota(r *run) {
 		lasts = 30 * time.Second
 	)
 	r.startCounted()
-	time.Sleep(pick(r.random, 0, 45*time.Second)) // with 45 s, the shared zone check becomes due while the rate limit applies
+	time.Sleep(pick(r.random, 0, 45*time.Second)) // after 45 s, the shared zone check falls due during the rate limit
 	r.network.setQuota(rate / 2)
 
 	calls := r.uncachedLoad(rate, lasts)
@@ -273,7 +273,7 @@ func hungRegistry(r *run) {
 	end := time.Now().Add(lasts)
 	r.network.schedule(pick(r.random, noResponse, frozen), "xz", lasts)
 
-	calls := r.uncachedLoad(rate, lasts-3*time.Second) // later callers may wait for a probe that succeeds
+	calls := r.uncachedLoad(rate, lasts-3*time.Second) // stop 3 s early: later callers might wait for a successful probe
 
 	// Skip to the first caller that was rejected immediately: from then on, the outage is confirmed.
 	for len(calls) > 0 && calls[0].took > 0 {

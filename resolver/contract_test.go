@@ -259,7 +259,7 @@ func slowNodes(r *run) {
 	r.network.takeTraffic()
 
 	longest := 3 * time.Second
-	if r.frontEnd == httpServer { // slower nodes time out at first: see quietSlowRegistry
+	if r.frontEnd == httpServer { // slower nodes would time out at first; see quietSlowRegistry
 		longest = 1300 * time.Millisecond
 	}
 	slowness := between(r.random, time.Second, longest)
@@ -299,7 +299,8 @@ func unreachableCountry(r *run) {
 // resolver that is stuck on the faulty node.
 func permanentFault(r *run) {
 	kind := pick(r.random, faultKinds...)
-	if kind == rateLimit { // a resolver does not reconnect to evade a rate limit, so it needs another way to the healthy nodes
+	// A resolver does not reconnect to evade a rate limit. Choose a topology in which it can reach the healthy nodes anyway.
+	if kind == rateLimit {
 		r.topology = pick(r.random, threeURLs, requestBalancer)
 	}
 

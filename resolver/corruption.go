@@ -80,7 +80,8 @@ func (s countryStore) checkLog(k Key) error {
 	if _, err := s.read(Logs, k, &value); err != nil {
 		return err
 	}
-	if value.Origin == "" { // not a rollback.CurrentLog; of the other two types, only "removals" has a format version
+	// A value without an origin is a largestCheckpoint or a "removals". Only "removals" has a format version to check.
+	if value.Origin == "" {
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}
 

@@ -21,9 +21,10 @@ type Cursor struct {
 
 // logPosition is the point up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
 type logPosition struct {
-	Log     logIdentity
-	Size    int64
-	Content follow.LogFingerprint // fingerprint of the log at Size; its timestamp orders positions in different logs
+	Log  logIdentity
+	Size int64
+	// Content is the fingerprint of the log at Size. Its timestamp is used to order positions that belong to different logs.
+	Content follow.LogFingerprint
 }
 
 // logIdentity is a hash of a log's origin, and of the keys and root zone that verify the log. If it changes, any answer may have

@@ -65,7 +65,7 @@ func (d Dir) Update(s Shelf, k Key, change func(oldValue []byte) []byte) error {
 		return nil
 	case value == nil:
 		return hostfs.Remove(path)
-	case s == Answers: // no fsync: a reader detects an answer that a power cut has damaged, and fetches it again
+	case s == Answers: // skip fsync: if a power cut damages an answer, the reader notices and refetches it
 		next := filepath.Join(dir, nextFile)
 		if err := os.WriteFile(next, value, 0o600); err != nil {
 			return err

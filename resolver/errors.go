@@ -21,11 +21,11 @@ type Kind string
 const (
 	Invalid      Kind = "invalid"      // the text is not a valid identifier
 	Untrusted    Kind = "untrusted"    // the Trust has no registry for the identifier's country
-	Suspended    Kind = "suspended"    // its country is suspended from the federation, or has left it
+	Suspended    Kind = "suspended"    // the identifier's country is suspended from the federation, or has left it
 	Unreachable  Kind = "unreachable"  // an outage: no node responded, or witness signatures are missing; try again
-	Absent       Kind = "absent"       // proved: there never was such a record
-	Gone         Kind = "gone"         // proved: it is deactivated or erased
-	Moved        Kind = "moved"        // proved: it has left one country, and has not arrived in the next
+	Absent       Kind = "absent"       // the registry proved that the record never existed
+	Gone         Kind = "gone"         // the registry proved that the record is deactivated or erased
+	Moved        Kind = "moved"        // the passport has provably left one country, and has not arrived in the next
 	Stale        Kind = "stale"        // the answer is genuine, but too old, or older than what was proved before
 	Unverifiable Kind = "unverifiable" // an answer failed verification: a node or log is dishonest or broken
 	CacheFailed  Kind = "cache-failed" // the Cache cannot be read or written
@@ -40,10 +40,13 @@ func (k Kind) outage() bool { return k == Unreachable || k == Stale }
 type Error struct {
 	Kind   Kind
 	Detail string
-	Result *Result                  // for Absent, Gone and Moved: what was proved, without keys and strands
-	Lie    *audit.MisbehaviourError // for Unverifiable, if there is evidence against the log; it is kept in the Cache
+	// Result holds what was proved, without keys and strands. It is set for Absent, Gone and Moved.
+	Result *Result
+	// Lie is set for Unverifiable, if there is evidence against the log. The Cache also stores the evidence.
+	Lie *audit.MisbehaviourError
 
-	RetryAfter time.Duration // with Options.Backoff: how long lookups return this error without querying a node
+	// RetryAfter is how long lookups will return this error without querying a node. It is set only with Options.Backoff.
+	RetryAfter time.Duration
 
 	// Country is the country in which the lookup failed. After a move, it differs from the country in the identifier.
 	// It is empty if no country was queried.

@@ -78,7 +78,8 @@ type Query struct {
 	// is older than the cursor is fetched again.
 	After *Cursor
 
-	byHash bool // for privacy: query by hash, and send the identifier only if the country has the record
+	// byHash makes the lookup query by hash, for privacy. The identifier is sent only if the country has the record.
+	byHash bool
 
 	began generation // the record's generation (see Forget) when its fetch began
 
@@ -161,7 +162,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 			return a, nil
 		case a.Status == "" && sources != nil: // the destination proves that it does not have the passport
 			return nil, r.inTransitError(sources, sources[len(sources)-1])
-		case a.Head == "": // erased: no history proves that the passport moved here, so do not store the country
+		case a.Head == "": // the passport is erased; do not store the country, because no history proves the move
 			return a, nil
 		default:
 			if err := r.checkMoves(ctx, a, sources, q); err != nil {

@@ -17,10 +17,11 @@ import (
 // cached answers.
 
 const (
-	pollEvery       = 2 * time.Second
-	followedLeaves  = 1 << 20       // the maximum number of leaves in a country's follow.LastChangeTable
-	backfillTimeout = 2 * pollEvery // timeout of one backfill step, which delays the next poll
-	backfillPause   = time.Minute   // backoff after a failed backfill
+	pollEvery      = 2 * time.Second
+	followedLeaves = 1 << 20 // the maximum number of leaves in a country's follow.LastChangeTable
+	// backfillTimeout limits one backfill step. The next poll has to wait for that step.
+	backfillTimeout = 2 * pollEvery
+	backfillPause   = time.Minute // backoff after a failed backfill
 
 	// nextNodeEvery is how often the follower switches nodes. The daily refetches of an answer should not all go to one node,
 	// because a node can hide a public strand without any trace in the log.
@@ -33,8 +34,9 @@ type follower struct {
 	trust   Trust
 	country registry.Country
 	erased  func(subject merkle.Key) // deletes a cached answer and history
-	slot    uint32                   // index in store.versions; incremented with each new state, to invalidate stamps
-	cancel  func()                   // stops the run goroutine
+	// slot is an index in store.versions. Each new state increments the counter there, which invalidates stamps.
+	slot   uint32
+	cancel func() // stops the run goroutine
 
 	state  atomic.Pointer[followed]
 	wanted atomic.Int64 // the earliest leaf position requested for backfill; 0 if none
@@ -45,14 +47,16 @@ type follower struct {
 // followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
 type followed struct {
 	table *follow.LastChangeTable // nil before the first poll
-	reg   Registry                // the trusted keys that verified the table
+	reg   Registry                // the trusted keys with which the table was verified
 	head  proof.Checkpoint        // the newest verified checkpoint
-	end   merkle.Log              // the log up to the last leaf read; behind head while the follower catches up
+	// end is the log up to the last leaf that was read. It is shorter than head while the follower catches up.
+	end merkle.Log
 
-	proof            Proof       // describes the newest checkpoint whose leaves are all verified
-	position         logPosition // the same checkpoint, as a cursor position
-	polled           time.Time   // start time of the last complete poll; initially, the follower's start time
-	unverifiedLeaves bool        // the log may have new leaves since that poll, which are not yet verified
+	proof    Proof       // describes the newest checkpoint whose leaves are all verified
+	position logPosition // the same checkpoint, as a cursor position
+	// polled is when the last complete poll started. Before the first poll, it is when the follower started.
+	polled           time.Time
+	unverifiedLeaves bool // the log may have gained unverified leaves since the last complete poll
 }
 
 func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(merkle.Key)) *follower {
@@ -78,7 +82,7 @@ func (w *follower) stop() {
 // run polls until ctx ends.
 func (w *follower) run(ctx context.Context) {
 	interval := pollEvery
-	if ttl := w.fetcher.options.Refresh; ttl > 0 { // a cached answer must be extended before it expires
+	if ttl := w.fetcher.options.Refresh; ttl > 0 { // poll often enough to extend a cached answer before it expires
 		interval = min(interval, max(ttl, time.Second)/2)
 	}
 	polls := time.Tick(interval)
@@ -161,7 +165,7 @@ func (w *follower) poll(ctx context.Context) *Error {
 	if !next.unverifiedLeaves {
 		next.proof = found.proof
 		next.position = logPosition{Log: identityOf(next.head.Origin, reg), Size: next.head.Size}
-		next.position.Content, _ = next.table.Fingerprint(next.head.Size) // the table ends with that leaf
+		next.position.Content, _ = next.table.Fingerprint(next.head.Size) // the table now ends at next.head.Size
 		next.polled = began
 	}
 	w.publish(&next)

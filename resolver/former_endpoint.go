@@ -11,7 +11,7 @@ import (
 // is none.
 type FormerEndpoint struct {
 	URL      string    `json:"url"`
-	Replaced wire.Time `json:"replaced"` // the registry time at which another endpoint became the first
+	Replaced wire.Time `json:"replaced"` // the registry time at which another URL became the provider's first endpoint
 }
 
 // formerEndpoint derives Result.FormerEndpoint from a history. It ignores undone operations.

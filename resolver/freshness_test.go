@@ -100,7 +100,7 @@ func TestCachedAnswerIsNotFreshIfRootZonesDiffer(t *testing.T) {
 
 			f.AppendZoneVersion(logged)
 			f.publish()
-			_, _, _ = f.resolver.Inspect(f.Context(), rogue.DefaultCountry) // the resolver sees the zone, and evicts no answer
+			_, _, _ = f.resolver.Inspect(f.Context(), rogue.DefaultCountry) // the resolver reads the zone without evicting an answer
 			f.wantInOutage(f.Alice, want)
 		})
 	}

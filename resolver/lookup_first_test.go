@@ -65,7 +65,7 @@ func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 
 			requests := c.requests
 			if d.zone != nil {
-				requests += 2 // the policy and the zone
+				requests += 2 // one request for the policy, and one for the zone
 			}
 			d.wantCost("first contact", d.measure(func() { d.wantEndpoint(endpoint) }), c.roundTrips, requests)
 		})

@@ -46,7 +46,8 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 		if b.Seal.Epoch == l.timeline {
 			b.Record.SkipTo(known.From())
 		}
-		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if merely too old, fetch it again
+		// If the prefetched bundle is only too old, continue and fetch a new one.
+		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() {
 			return b, a, err
 		}
 	}

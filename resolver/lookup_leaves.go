@@ -18,7 +18,7 @@ import (
 func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion, limit int64) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
-	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the subject with the smallest bundle
+	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the zone is the subject with the smallest bundle
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,8 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		return a, nil
 	}
 
-	l.nodeTransport.reached() // close the breaker now, so that callers who wait for this probe need not wait for the providers too
+	// Close the breaker now. Other callers may be waiting for this probe, and should not have to wait for the providers too.
+	l.nodeTransport.reached()
 	for some := range slices.Chunk(providers, providersAtOnce) {
 		if err := l.proveProviders(ctx, a, some); err != nil {
 			return a, err
@@ -64,7 +65,8 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 			l.histories[key] = done.histories[key]
 		}
 
-		if errors.Is(err, errRemovedKey) { // accredited with a removed key: only this provider's strands are withheld
+		// The provider was accredited with a key that has since been removed. Withhold only that provider's strands.
+		if errors.Is(err, errRemovedKey) {
 			l.lost[key] = loss{count: a.Record(provider).Opening.Count}
 		} else if err != nil && !isLost(err) {
 			return fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)

@@ -16,7 +16,7 @@ import (
 // fetched its own copies, the node's queue would never drain.
 func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int64) (tileSet, error) {
 	tiles := tileSet{}
-	_, _ = of.Prefix(size, tiles) // a dry run, which lists the tiles
+	_, _ = of.Prefix(size, tiles) // a dry run, to find out which tiles are needed
 
 	steps := map[merkle.Tile]*sharedStep{}
 	for tile := range tiles {

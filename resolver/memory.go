@@ -81,7 +81,7 @@ func (m *Memory) Update(s Shelf, k Key, change func(oldValue []byte) []byte) err
 		m.room++
 	case m.room > 0:
 		m.room--
-	default: // full: evict from the first bucket of the map's random iteration order
+	default: // the cache is full, so evict an answer from a random bucket
 		for index, b := range m.shelves[s] {
 			_, rest := b.first()
 			m.set(s, index, bytes.Clone(rest))

@@ -28,12 +28,16 @@ import (
 // so that each arrives long before Options.Timeout.
 
 const (
-	groupsKept    = 3                // groups kept per country and batch: the next, the current, and the previous for slow lookups
-	groupsAtOnce  = 18               // maximum per country, over all batches; a group has at most wire.MaxPageBytes
-	groupsAhead   = groupsAtOnce / 2 // a batch may exceed groupsKept only while the country has fewer groups than this
-	groupMaxAge   = 10 * time.Second // for how long a bundle may be used after its arrival; Options.Refresh limits it too
-	groupPause    = time.Second      // backoff after a failed request
-	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
+	// groupsKept is how many groups a batch keeps per country: the next group, the current one, and the previous one. Slow
+	// lookups may still need the previous group.
+	groupsKept = 3
+	// groupsAtOnce is the maximum number of groups per country, over all batches. A group holds at most wire.MaxPageBytes.
+	groupsAtOnce = 18
+	groupsAhead  = groupsAtOnce / 2 // a batch may exceed groupsKept only while the country has fewer groups than this
+	// groupMaxAge is how long a bundle may be used after it has arrived. Options.Refresh also limits that time.
+	groupMaxAge   = 10 * time.Second
+	groupPause    = time.Second // backoff after a failed request
+	creditPerMiss = 2           // prefetch credit, in bundles, that each cache miss earns
 )
 
 // prefetcher holds the queues and the running requests of one Batch.
@@ -42,7 +46,7 @@ type prefetcher struct {
 	positions func() map[registry.ID]position
 	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache, and so query id's country
 
-	life    context.Context // cancelled by close, which aborts the requests
+	life    context.Context // ends when the close method is called, which aborts the requests
 	end     context.CancelFunc
 	running sync.WaitGroup
 
@@ -69,7 +73,7 @@ type queue struct {
 
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
-	linearizable bool // its bundles include every write that was acknowledged before the request
+	linearizable bool // the group's bundles include every write acknowledged before the request
 
 	from, to int
 	pace     transport.BulkRequestSizer // a copy of queue.pace from when the request began
@@ -80,7 +84,7 @@ type group struct {
 	done     chan struct{}   // closed once the fields below are set
 
 	arrived    time.Time
-	policyFrom uint64        // the number of policy entries that were already cached, which the response omits
+	policyFrom uint64        // how many policy entries were already cached; the response omits them
 	head       *proof.Bundle // the part that all bundles have in common: checkpoint and policy
 	shared     *sharedChecks // lets the group's bundles share one verification of the head field
 	parts      map[registry.ID]prefetched
@@ -90,8 +94,9 @@ type group struct {
 // parallel.
 type prefetched struct {
 	*group
-	text       []byte
-	generation generation // read before the request was sent; changes if Forget is called for the record
+	text []byte
+	// generation is the record's generation before the request was sent. A call of Forget changes the record's generation.
+	generation generation
 }
 
 // positionsOf sorts the identifiers into one queue per country. It skips invalid identifiers and duplicates.

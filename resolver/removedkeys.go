@@ -24,7 +24,7 @@ import (
 // history. It is stored in Logs once at least one key has been removed.
 type removals struct {
 	V        int                  `json:"v"`
-	Policies uint64               `json:"policies"` // the length of that history
+	Policies uint64               `json:"policies"` // the length of the longest proved policy history
 	Keys     rollback.RemovedKeys `json:"keys"`
 }
 

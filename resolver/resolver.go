@@ -103,7 +103,9 @@ type Resolver struct {
 	answers *answerCache
 	fetcher *fetcher
 
-	searches budget // rate limit on querying all countries for a passport whose country has left the federation
+	// The searches field is a rate limit. A search queries all countries for a passport whose own country has left the
+	// federation.
+	searches budget
 }
 
 // New returns a Resolver. It does no I/O, except that Options.Follow starts to poll in the background.

@@ -30,7 +30,7 @@ func TestStrandIsWithheldIfRestoreLosesProviderChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
 		again func(*fixture) // the attempt to repair the loss
-		vault Kind           // the expected error of the provider's lookup before the repair, if any
+		vault Kind           // the expected error, if any, when the provider is looked up before the repair
 		then  string         // the strand's endpoint at the end, or why it is withheld
 	}{
 		"an update of the provider": {

@@ -19,8 +19,10 @@ import (
 // all other countries. The country that has left is called the ex-member here.
 
 const (
-	searchesAtOnce          = 16   // countries that one search queries concurrently
-	searchRequestsPerMinute = 6000 // rate limit over all searches; the hinted country and the identifier's country are exempt
+	searchesAtOnce = 16 // countries that one search queries concurrently
+	// searchRequestsPerMinute is the rate limit that all searches share. Requests to the hinted country and to the identifier's
+	// country are exempt.
+	searchRequestsPerMinute = 6000
 )
 
 // Named values for the "budgeted" argument of search.ask.
@@ -107,7 +109,7 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 			return nil
 		})
 	}
-	_ = work.Wait() // ask records failures in s.failure
+	_ = work.Wait() // the ask method records failures in s.failure
 }
 
 // ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move out of
@@ -117,7 +119,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.query.Miss != nil { // check the caller's limit first, so that a caller over its limit does not use up the shared budget
+		// Check the caller's own limit first. A caller that exceeds its limit must not use up the shared budget.
+		if s.query.Miss != nil {
 			if err := s.query.Miss(country); err != nil {
 				return err
 			}
@@ -136,7 +139,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	if e, ok := errors.AsType[*Error](err); ok && e.Kind != CacheFailed {
 		err = s.failureOf(country, e)
 	}
-	if errors.Is(err, Unverifiable) { // takes precedence over the outages of other countries
+	if errors.Is(err, Unverifiable) { // a verification failure takes precedence over outages in other countries
 		s.failure = err
 	}
 	s.failure = cmp.Or(s.failure, err)

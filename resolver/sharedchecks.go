@@ -15,9 +15,11 @@ import (
 // share one sharedChecks.
 type sharedChecks struct {
 	*proof.Verifier
-	noFork    memo[struct{}]             // checks that there is no evidence of a fork
-	restarted memo[string]               // compares with earlier checkpoints; yields the log that a restore replaced, if any
-	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal from the policy was lost in a restore
+	noFork memo[struct{}] // checks that there is no evidence of a fork
+	// restarted caches the comparison with earlier checkpoints. Its value names the log that a restore replaced, if any.
+	restarted memo[string]
+	// removed caches the accreditation keys that were removed from the policy, but that a restore has brought back.
+	removed memo[rollback.RemovedKeys]
 }
 
 // sealCache caches the sharedChecks of a country's latest seal, so that the log's and witnesses' signatures are verified only

@@ -13,7 +13,7 @@ import (
 
 // capacity holds the limits of the simulated servers. The zero value means no limits. network.mu guards it.
 type capacity struct {
-	fastest, slowest time.Duration // range of the random response time, on top of the round trip
+	fastest, slowest time.Duration // bounds of the random response time, which is added to the round trip
 
 	// serviceTime is the time that a node of xz needs per request. Each node processes its queue in order and, like a real node,
 	// also serves requests whose clients have disconnected.

@@ -62,7 +62,7 @@ type network struct {
 type traffic struct {
 	requests  int
 	limited   int             // requests beyond the quota
-	abandoned int             // requests that the client cancelled before their response
+	abandoned int             // requests that the client cancelled before the response arrived
 	bulk      int             // requests for several proofs
 	records   map[string]bool // the paths of the requests for single proofs
 }

@@ -50,7 +50,7 @@ func between(random *rand.Rand, least, most time.Duration) time.Duration {
 type run struct {
 	*testing.T
 	setup
-	random *rand.Rand // only for the scenario's own goroutine
+	random *rand.Rand // only the scenario's own goroutine may use it
 
 	network   *network
 	home      *busyRegistry

@@ -90,7 +90,8 @@ func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			asked = append(asked, r.URL.Query().Get(wire.ParamAfter))
 			if len(asked) == 1 {
-				w.Header().Set(wire.HeaderIndex, "7.42") // then the stream ends, as when a node is stopped
+				// The stream ends after this header, as it does when a node is stopped.
+				w.Header().Set(wire.HeaderIndex, "7.42")
 				return
 			}
 			serveRestoredEvents(w, r)
@@ -108,7 +109,7 @@ func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
-		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // the given cursor, then with its timeline, then rolled back
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // the given cursor, the same with a timeline, the rolled-back cursor
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
 		case lastShared != wire.CursorAt(8, 1):
 			t.Errorf("stream from cursor 3: last shared cursor = %v, want %v", lastShared, wire.CursorAt(8, 1))

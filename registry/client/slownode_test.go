@@ -67,7 +67,7 @@ func TestClientTriesNextNodeAfterTwoSilentSeconds(t *testing.T) {
 		"all are silent": {
 			nodes:    [3]http.HandlerFunc{silent, silent, silent},
 			wantKind: registry.Unavailable,
-			first:    34 * s, // the third node is tried after 4 s, and times out 30 s later
+			first:    34 * s, // the client tries the third node after 4 s and gives up 30 s later
 			next:     34 * s,
 		},
 		"all are slow": {

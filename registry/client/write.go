@@ -67,7 +67,8 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], o
 			return nil
 		}
 		err := c.sendBatch(ctx, body, lines, onResult)
-		body = nil // not reused: an abandoned request may still be reading it
+		// Do not reuse the buffer, because an abandoned request may still be reading it.
+		body = nil
 		lines = 0
 		return err
 	}

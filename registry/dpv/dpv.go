@@ -24,7 +24,7 @@ const (
 type Term struct {
 	IRI     string   // begins with PersonalDataPrefix or PurposePrefix
 	Label   string   // in English
-	Broader []string // IRIs of the broader terms, which may be missing from this package
+	Broader []string // IRIs of the broader terms; this package may not list those terms
 	Special bool     // a special category in the sense of Article 9 of the GDPR
 }
 

@@ -17,7 +17,7 @@ import (
 const (
 	AttestorInactive Reason = "attestor-inactive"
 	FalseLink        Reason = "false-link"   // the attestor did not sign the attestation
-	LinkExpired      Reason = "link-expired" // expired, or not yet valid
+	LinkExpired      Reason = "link-expired" // the attestation has expired or is not valid yet
 )
 
 // The JWT type and the limits of an attestation.

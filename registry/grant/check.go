@@ -13,7 +13,8 @@ const AccessLength = time.Hour
 
 // Party holds the verified registry data of a passport or an organisation.
 type Party struct {
-	Unproved *Error           // set if there is no usable proof: CountryUnreachable, CountrySuspended or Unverifiable
+	// Unproved is set if there is no usable proof. Its reason is CountryUnreachable, CountrySuspended or Unverifiable.
+	Unproved *Error
 	Moving   bool             // the passport is moving between two countries
 	Record   *registry.Record // nil unless the record is active
 
@@ -81,15 +82,17 @@ type Deposit struct {
 	Time int64
 	Key  jws.Multikey // the key that signed the grant
 
-	Stopped   Reason      // why the grant is inactive: Revoked, Replaced, Expired, StrandGone or Paused; empty if it is live
-	Provider  registry.ID // if Replaced: the successor's provider
-	Successor Name        // if Replaced: the successor's ID
+	// Stopped is empty while the grant is live. Otherwise it is Revoked, Replaced, Expired, StrandGone or Paused.
+	Stopped   Reason
+	Provider  registry.ID // the provider of the new grant, if Stopped is Replaced
+	Successor Name        // the ID of the new grant, if Stopped is Replaced
 }
 
 // Accesses records the accesses to one strand under one grant. Times are seconds since 1970.
 type Accesses struct {
-	Read   int64   // the start of the last read access
-	Recent []int64 // start times of the latest reads and appends, oldest first; at most Frequency.N of them
+	Read int64 // the start of the last read access
+	// Recent holds the start times of the latest reads and appends, oldest first. It has at most Frequency.N entries.
+	Recent []int64
 }
 
 // Reading reports whether a read at this time is part of an access that has already started.
@@ -114,10 +117,11 @@ type Facts struct {
 	Deposit Deposit
 
 	// For a links-only grant, Path is empty, and Strands covers all of the holder's folders at the vault.
-	Path     string       // the strand's path
-	Action   Action       // empty for a deposit or a token request, which do not count as accesses
-	TokenKey jws.Multikey // the company's key that obtained the token; empty for a deposit and for an open grant
-	Strands  []Strand     // all disclosures for the folder at Path; none if the folder is gone
+	Path   string // the strand's path
+	Action Action // empty for deposits and token requests, because they are not accesses
+	// TokenKey is the key with which the company obtained the token. It is empty for a deposit and for an open grant.
+	TokenKey jws.Multikey
+	Strands  []Strand // all disclosures for the folder at Path; none if the folder is gone
 	Accesses Accesses
 
 	Provider, Grantee, Holder Party // an open grant needs no Grantee

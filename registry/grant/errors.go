@@ -46,11 +46,12 @@ func (r Reason) Error() string { return string(r) }
 type Error struct {
 	Reason     Reason
 	Detail     string
-	RetryAfter time.Duration // when to try again; 0 if unknown
-	Provider   registry.ID   // if Replaced: the successor's provider
-	Successor  Name          // if Replaced: the successor's ID
-	Exp        int64         // if Expired: the grant's expiry, in seconds since 1970; 0 if unknown
-	Ended      bool          // a revocation or replacement has ended the grant, and only its receipt is missing
+	RetryAfter time.Duration // how long to wait before a retry; 0 if unknown
+	Provider   registry.ID   // the provider of the new grant, if the reason is Replaced
+	Successor  Name          // the ID of the new grant, if the reason is Replaced
+	// Exp is the grant's expiry in seconds since 1970, if the reason is Expired. It is 0 if the expiry is unknown.
+	Exp   int64
+	Ended bool // the grant was revoked or replaced, and only the receipt for that is missing
 
 	// Cause holds the code that CauseCode returns. errors.Is ignores it.
 	Cause error

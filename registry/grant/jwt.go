@@ -46,7 +46,8 @@ func (a *audience) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-const maxTimestamp = 1 << 36 // upper bound for timestamps in seconds; a larger value is probably in milliseconds
+// maxTimestamp is the upper bound for a timestamp in seconds. A larger value is probably in milliseconds.
+const maxTimestamp = 1 << 36
 
 // parseJWT decodes a JWT, and also decodes its payload into claims. It ignores unknown fields.
 func parseJWT(text string, claims any) (t jwt, _ error) {

@@ -20,7 +20,7 @@ type LinkAsk struct {
 	Kind      LinkKind  `json:"kind"`
 	Claims    []string  `json:"claims,omitempty"`   // claims that the holder must disclose
 	Optional  []string  `json:"optional,omitempty"` // claims that the holder may withhold
-	Assurance Assurance `json:"assurance,omitzero"` // the minimum level; empty accepts any
+	Assurance Assurance `json:"assurance,omitzero"` // the minimum level; if empty, any level is accepted
 }
 
 type linkDetail struct {

@@ -18,7 +18,7 @@ import (
 // The JWT type, well-known path and limits of offers.
 const (
 	TypOffer   = "dcann-offer+jwt"
-	PathOffers = "/.well-known/dcann-offers" // on the company's accredited domain
+	PathOffers = "/.well-known/dcann-offers" // a company serves its offers at this path on its accredited domain
 
 	MaxOfferLife = 30 * 24 * time.Hour
 	MaxTitle     = 100       // characters
@@ -29,9 +29,10 @@ const (
 // Listing is a company's public offer, before it is signed. State and Nonce in its Ask must be empty.
 type Listing struct {
 	Ask
-	ID    string   // a label, such as "city-bike", which stays the same when the offer is renewed
-	Title string   // the company's own text: never show it as markup, or as the company's name
-	Tags  []string // 1 to registry.MaxTags tags, in the same format as a strand's
+	ID string // a label, such as "city-bike"; renewing the offer does not change it
+	// Title is the company's own text. Never render it as markup, and never show it as the company's name.
+	Title string
+	Tags  []string // 1 to registry.MaxTags tags, in the format of strand tags
 }
 
 // Offer is a well-formed offer. It may still be forged: see Check. Do not modify it.

@@ -34,7 +34,7 @@ const (
 type Permission struct {
 	Actions       []Action           `json:"actions,omitempty"`
 	Class         []string           `json:"class,omitempty"`  // DPV classes of personal data
-	Purpose       string             `json:"purpose,omitzero"` // a DPV purpose; none in an open grant
+	Purpose       string             `json:"purpose,omitzero"` // a DPV purpose; empty in an open grant
 	Frequency     registry.Frequency `json:"frequency,omitzero"`
 	Retention     registry.Days      `json:"retention,omitzero"`
 	Onward        string             `json:"onward,omitzero"`
@@ -58,7 +58,7 @@ type Consideration struct {
 	Kind     string `json:"kind"`              // "money" or "discount"
 	Amount   string `json:"amount,omitzero"`   // money: "2.50"
 	Currency string `json:"currency,omitzero"` // money: ISO 4217
-	Per      string `json:"per,omitzero"`      // money: "once", "access" or a number of days, "P30D"
+	Per      string `json:"per,omitzero"`      // money: "once", "access" or a number of days such as "P30D"
 	Percent  int    `json:"percent,omitzero"`  // discount: 1 to 100
 }
 

@@ -35,11 +35,11 @@ type ReceiptContent struct {
 	Prev  Name        `json:"prev,omitzero"` // the previous receipt's ID
 	Event Event       `json:"event"`
 
-	Path      string          `json:"path,omitzero"`      // for read and appended: the strand's path
-	File      string          `json:"file,omitzero"`      // for appended: the new file's name
-	S256      registry.Digest `json:"s256,omitzero"`      // for appended: SHA-256 of the file's content
-	Provider  registry.ID     `json:"provider,omitzero"`  // for replaced: the successor grant's provider
-	Successor Name            `json:"successor,omitzero"` // for replaced: the successor grant's ID
+	Path      string          `json:"path,omitzero"`      // for EventRead and EventAppended: the strand's path
+	File      string          `json:"file,omitzero"`      // for EventAppended: the new file's name
+	S256      registry.Digest `json:"s256,omitzero"`      // for EventAppended: SHA-256 of the file's content
+	Provider  registry.ID     `json:"provider,omitzero"`  // for EventReplaced: the provider of the new grant
+	Successor Name            `json:"successor,omitzero"` // for EventReplaced: the ID of the new grant
 
 	Iat int64 `json:"iat"`
 }

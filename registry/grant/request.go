@@ -21,7 +21,7 @@ const (
 type Ask struct {
 	Permission
 	Life        registry.Days // the grant's lifetime; the holder may shorten it
-	RedirectURI string        // on the company's accredited domain
+	RedirectURI string        // must be on the company's accredited domain
 	State       string        // returned in the response, to bind the response to the browser's session
 	Nonce       string        // returned in the grant, to bind the grant to this request
 
@@ -167,7 +167,8 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 		return err
 	}
 
-	var d detail // parsed strictly, so that a misspelt field cannot silently drop a promise (RFC 9396, section 5)
+	// The detail is parsed strictly, so that a misspelt field cannot silently drop a promise (RFC 9396, section 5).
+	var d detail
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
 	}

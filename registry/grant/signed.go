@@ -18,9 +18,9 @@ const (
 
 // The limits for signed objects.
 const (
-	MaxText  = 8 << 10 // bytes of a request, a grant, an assertion or a receipt
-	MaxURL   = 512     // bytes of terms.uri and redirect_uri
-	MaxNonce = 256     // bytes of nonce, state and jti
+	MaxText  = 8 << 10 // maximum size of a request, a grant, an assertion or a receipt, in bytes
+	MaxURL   = 512     // maximum size of terms.uri and redirect_uri, in bytes
+	MaxNonce = 256     // maximum size of nonce, state and jti, in bytes
 
 	MaxLife          = registry.Days(397) // a grant's lifetime
 	MaxRequestLife   = 30 * 24 * time.Hour

@@ -15,7 +15,7 @@ import (
 // them.
 type Words struct {
 	Enforced []string `json:"enforced"`           // terms that the vault enforces
-	Promised []string `json:"promised,omitempty"` // terms that the company promises, and no vault can enforce
+	Promised []string `json:"promised,omitempty"` // terms that the company promises but that no vault can enforce
 }
 
 // Words describes what the company requests.

@@ -9,7 +9,7 @@ type Kind string
 // The error kinds that this package returns.
 const (
 	Invalid      Kind = "invalid"       // not in the required form
-	TooLarge     Kind = "too-large"     // exceeds a limit in bytes; nothing else was checked
+	TooLarge     Kind = "too-large"     // the input exceeds a size limit, and nothing else was checked
 	BadSignature Kind = "bad-signature" // the signature does not verify with this key
 )
 

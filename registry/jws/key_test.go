@@ -59,7 +59,7 @@ func TestParseMultikeyAcceptsPublishedTestKeys(t *testing.T) {
 	cases := []struct {
 		text string
 		alg  Algorithm
-		key  string // hex, where the source gives it
+		key  string // the key in hex, if the source publishes it
 	}{
 		{
 			"z6MktwupdmLXVVqTzCw4i46r4uGyosGXRnR3XjN4Zq7oMMsw",
@@ -300,7 +300,9 @@ func TestNonCanonicalYCoordinateIsDetected(t *testing.T) {
 				b[31] = top
 				p, err := new(edwards25519.Point).SetBytes(b)
 				if err != nil || p.Equal(new(edwards25519.Point).Negate(p)) == 1 {
-					continue // not a point; or x = 0, where the sign bit can also be non-canonical
+					// Skip bytes that are not a point. Also skip points with x = 0, because their sign bit can be non-canonical
+					// too.
+					continue
 				}
 
 				canonical := bytes.Equal(p.Bytes(), b)

@@ -84,7 +84,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		unalignedHeader = EncodeBase64(append(bytes.Clone(header), "  "...))
 	}
 
-	stray := func(s string) string { // flips the last character's lowest bit, which is unused
+	stray := func(s string) string { // flips the unused lowest bit of the last character
 		const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 		i := strings.IndexByte(alphabet, s[len(s)-1])
 		return s[:len(s)-1] + alphabet[i^1:i^1+1]

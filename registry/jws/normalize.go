@@ -30,7 +30,7 @@ func Normalize(compactJWS []byte) []byte {
 
 	r := new(big.Int).SetBytes(sig[:32])
 	s := new(big.Int).SetBytes(sig[32:])
-	if s.Cmp(elliptic.P256().Params().N) >= 0 { // s is out of range, so neither form is valid
+	if s.Cmp(elliptic.P256().Params().N) >= 0 { // s is out of range, so the signature is invalid in both forms
 		return compactJWS
 	}
 	return slices.Concat(compactJWS[:start], []byte(EncodeBase64(lowS(r, s))), compactJWS[len(compact):])

@@ -48,7 +48,7 @@ func inPrimeOrderSubgroup(p *edwards25519.Point) bool {
 	m.Multiply(&d, &n) // the value is l²/(m(1-y)²); multiply it by (m(1-y))⁴
 	t.Multiply(&l, t.Multiply(&m, &below))
 	t.Multiply(t.Square(&t), &m)
-	n.Pow22523(&t) // to the power of (P-5)/8
+	n.Pow22523(&t) // n = t to the power of (P-5)/8
 	t.Multiply(&t, n.Square(&n))
 	return t.Equal(&order4.one) == 1
 }

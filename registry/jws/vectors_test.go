@@ -18,7 +18,7 @@ import (
 // vector is one signed message, with the values that must be derived from it.
 type vector struct {
 	Note     string `json:"note"`
-	Seed     string `json:"seed"` // hex; only for Ed25519, because its signatures are deterministic
+	Seed     string `json:"seed"` // in hex; set only for Ed25519, whose signatures are deterministic
 	Multikey string `json:"multikey"`
 	Header   string `json:"header"`
 	Payload  string `json:"payload"`

@@ -13,7 +13,7 @@ type Kind string
 const (
 	Invalid  Kind = "invalid"  // malformed or non-canonical input, or an argument out of range
 	Unproven Kind = "unproven" // a well-formed proof that does not verify
-	Damaged  Kind = "damaged"  // stored data does not match the root: do not sign or prove with it
+	Damaged  Kind = "damaged"  // stored data does not match the root; do not use that data in a signature or proof
 )
 
 func (k Kind) Error() string { return string(k) }

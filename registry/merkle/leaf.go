@@ -27,12 +27,12 @@ const (
 	TypeMoved      Type = 7
 	TypeArrived    Type = 8
 
-	TypeActive    Type = 16 // 16 to 19: an organisation's status
+	TypeActive    Type = 16 // types 16 to 19 set an organisation's status
 	TypeSuspended Type = 17
 	TypeRevoked   Type = 18
 	TypePending   Type = 19
 
-	TypeAccepted  Type = 32 // 32 and 33: a strand's status
+	TypeAccepted  Type = 32 // types 32 and 33 set a strand's status
 	TypeWithdrawn Type = 33
 
 	TypeCredentialValid     Type = 48

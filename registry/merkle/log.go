@@ -16,7 +16,8 @@ const maxSize = 1 << 60
 // one.
 type Log struct {
 	size int64
-	edge []Hash // roots of the largest full subtrees, left to right: one per 1 bit in size
+	// edge holds the roots of the largest full subtrees, from left to right. There is one root for each set bit of the log size.
+	edge []Hash
 }
 
 // Tiles reads the hashes of a log.
@@ -42,7 +43,7 @@ func OpenLog(size int64, tiles Tiles) (Log, error) {
 	}
 	l := Log{size: size}
 	_, err := tlog.TreeHash(size, tlog.HashReaderFunc(func(indexes []int64) (_ []Hash, err error) {
-		l.edge, err = reader{tiles}.ReadHashes(indexes) // the hashes that TreeHash reads are exactly the edge
+		l.edge, err = reader{tiles}.ReadHashes(indexes) // TreeHash reads exactly the hashes that belong in l.edge
 		return l.edge, err
 	}))
 	if err != nil {
@@ -72,7 +73,8 @@ func (l Log) Root() Hash {
 func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
 	var segments []TileSegment
 	edge := append(make([]Hash, 0, bits.Len64(uint64(l.size+int64(len(leaves))))+1), l.edge...)
-	open := make([]int, 0, 4) // for each level, 1 + the index of the segment that receives the next hash
+	// open[level] is the position in segments, counted from 1, of the segment that receives the level's next hash.
+	open := make([]int, 0, 4)
 
 	for _, leaf := range leaves {
 		h := leaf.Hash()

@@ -185,7 +185,7 @@ func TestEachLogFailureHasExpectedErrorKind(t *testing.T) {
 	wantKind(t, CheckInclusion(proof[1:], 1000, root, 300, leaves[300]), Unproven)
 	wantKind(t, CheckInclusion(append(proof, Hash{}), 1000, root, 300, leaves[300]), Unproven)
 
-	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog would hang on the last size
+	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog would hang on 1<<63 - 1
 		wantKind(t, CheckInclusion(proof, size, root, 300, leaves[300]), Unproven)
 		wantKind(t, CheckConsistency(proof, size, root, 300, root), Unproven)
 	}

@@ -40,7 +40,8 @@ func (s Status) AccreditationPart() Status { return s & orgBits }
 func (s Status) after(t Type) Status {
 	switch t {
 	case TypeCreate, TypeUpdate, TypeRecover, TypeTransfer, TypeArrived:
-		return s&orgBits | Active // a transfer can still be undone, so the passport is active until it has moved
+		// TypeTransfer leaves the passport active until it has moved, because a transfer can still be undone.
+		return s&orgBits | Active
 	case TypeDeactivate:
 		return s&orgBits | Deactivated
 	case TypeErase:
@@ -63,7 +64,7 @@ func (s Status) after(t Type) Status {
 // Opening is a subject's entry in the map: a summary of all its leaves. The zero Opening means that the subject has no leaves,
 // and is not in the map.
 type Opening struct {
-	Count  uint64 // number of the subject's leaves
+	Count  uint64 // how many leaves the subject has
 	Status Status
 	Chain  Hash // hash chain over the subject's leaves, in log order
 }

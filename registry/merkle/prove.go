@@ -4,7 +4,7 @@ package merkle
 const (
 	proofEmpty   = 0 // the map is empty
 	proofPresent = 1 // the subject's opening follows
-	proofAbsent  = 2 // the lookup ends at another subject, whose key and value follow
+	proofAbsent  = 2 // the path ends at another subject; that subject's key and value follow
 )
 
 // stepSize is the length of one step in a proof's path: a bit index and the sibling subtree's hash.
@@ -22,7 +22,7 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	for t.below != nil {
 		side := k.bit(p.bits)
 		switch aside := t.below[1-side].hash; {
-		case t.below[side].hash == Hash{}: // k's side is empty, so there is no inner node: follow the other side
+		case t.below[side].hash == Hash{}: // k's side is empty, so this level has no inner node
 			side = 1 - side
 		case aside != Hash{}:
 			steps = appendStep(steps, p.bits, aside)

@@ -18,11 +18,11 @@ func compare(a, b *Key) int { return bytes.Compare(a[:], b[:]) }
 // source reads a map's subjects from its rows, in ascending key order.
 type source struct {
 	rows Rows
-	size int64 // the log size, which selects each row's version
+	size int64 // the log size at which the rows are read
 
 	next   []subject // subjects that were read but not yet consumed
 	buffer []subject // backing storage for next
-	scan   bool      // true from the start of a full scan until its last row
+	scan   bool      // true while a full scan is in progress
 }
 
 // read fills s.next with the subjects of the bucket with the prefix p, and checks that they match the bucket's hash.
@@ -45,7 +45,8 @@ func (s *source) read(p prefix, hash Hash) error {
 // change applies changes to the subjects that were just read.
 func (s *source) change(changes []Change) {
 	old := s.next
-	read := len(s.next) // the changed list is appended to the old list, in the same slice
+	// The new list is built in the same slice as the old list, and starts at this index.
+	read := len(s.next)
 	for _, c := range changes {
 		for ; len(old) > 0 && compare(&old[0].key, &c.Key) <= 0; old = old[1:] {
 			if old[0].key != c.Key {

@@ -28,7 +28,7 @@ type Tile struct {
 func ParseTile(path string) (Tile, error) {
 	level, rest, _ := strings.Cut(strings.TrimPrefix(path, "tile/"), "/")
 	if level == "entries" {
-		level = "data" // package tlog's name for this level
+		level = "data" // package tlog calls this level "data"
 	}
 	t, err := tlog.ParseTilePath("tile/" + strconv.Itoa(tileHeight) + "/" + level + "/" + rest)
 	tile := Tile{t.L, t.N, t.W}

@@ -297,7 +297,7 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 
 			for _, bad := range forgeProofs(proof, k) {
 				if bad.why == "too long" && m.note != "one subject" {
-					continue // two such proofs are enough
+					continue // the two "too long" proofs of the one-subject map are enough
 				}
 				v.Refused = append(v.Refused, proofVector{bad.why, bad.key[:], bad.proof})
 			}

@@ -43,7 +43,7 @@ func Check(name string) error {
 
 	at := 0
 	named := false
-	for word := range strings.SplitSeq(strings.ReplaceAll(name, "-", " "), " ") { // a hyphen ends a word: "IT-Парк"
+	for word := range strings.SplitSeq(strings.ReplaceAll(name, "-", " "), " ") { // a hyphen separates words, as in "IT-Парк"
 		runes := []rune(word)
 		if err := checkWord(runes, at); err != nil {
 			return err

@@ -22,14 +22,15 @@ const (
 	mark                     // a combining mark above, below or beside a letter
 	virama                   // a combining mark that suppresses a letter's vowel
 	digit                    // a decimal digit of any script
-	punctuation              // including currency and number signs
+	punctuation              // punctuation, including currency and number signs
 )
 
 // class holds the character properties that Check needs.
 type class struct {
-	kind    kind
-	order   uint8  // sort key for the combining marks on a letter; characters with order 0 are not moved
-	scripts uint32 // a bit for each script that the character is written in
+	kind kind
+	// order is the sort key for the combining marks on a letter. A character with order 0 is never moved.
+	order   uint8
+	scripts uint32 // one bit for each script that uses the character
 }
 
 // classOf returns a character's class, and its index in the spans table. Each set of ten decimal digits has its own span. Some

@@ -13,7 +13,7 @@ import (
 
 // Limits on one page of a bundle, enforced by ParseBundle.
 const (
-	MaxBundle  = 1 << 20 // bytes; checked before anything is parsed
+	MaxBundle  = 1 << 20 // maximum size in bytes, checked before parsing
 	MaxEntries = 256     // entries in one record's history
 )
 
@@ -25,7 +25,7 @@ type Bundle struct {
 	Seal      Seal          `json:"seal"` // the last leaf of the log
 	Policy    *History      `json:"policy,omitzero"`
 	Record    *History      `json:"record,omitzero"`
-	Version   registry.OpID `json:"version,omitzero"` // if set, Strands are as of this operation
+	Version   registry.OpID `json:"version,omitzero"` // if set, the bundle shows the strands as of this operation
 	Providers []History     `json:"providers,omitempty"`
 	Strands   []Placement   `json:"strands,omitempty"`
 	Subject   *Lookup       `json:"subject,omitzero"`
@@ -33,7 +33,7 @@ type Bundle struct {
 
 // Query selects what a record's bundle contains. The zero Query requests everything.
 type Query struct {
-	From       uint64        // number of the record's leaves that the client has already verified: see Subject.From
+	From       uint64        // how many of the record's leaves the client has verified; see Subject.From
 	PolicyFrom uint64        // like From, for the policy
 	Version    registry.OpID // show the strands as of this operation instead of the current ones
 
@@ -79,7 +79,7 @@ type Entry struct {
 type Placement struct {
 	Disclosure string   `json:"disclosure"`
 	Map        Bytes    `json:"map"`
-	Chain      *Bytes32 `json:"chain,omitzero"` // the strand's hash chain before Last
+	Chain      *Bytes32 `json:"chain,omitzero"` // the strand's hash chain, without the entry in Last
 	Last       *Entry   `json:"last,omitzero"`  // absent if the provider has made no statement
 }
 
@@ -101,7 +101,8 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 
 	b := new(Bundle)
 	err := jws.DecodeJSON(raw, b)
-	if err != nil || b.V != 1 { // parse again, to detect another format version
+	// Parse the bundle again to find out whether it has another format version.
+	if err != nil || b.V != 1 {
 		if err := formatversion.CheckJSON("the bundle", raw, 1); err != nil {
 			return nil, wrong("%v", err)
 		}
@@ -157,7 +158,7 @@ func (b *Bundle) Country() registry.Country {
 func (b *Bundle) JSON() []byte {
 	text, err := json.Marshal(b, jsontext.EscapeForHTML(false))
 	if err != nil {
-		panic(err) // only invalid UTF-8 fails, and no log or record contains any
+		panic(err) // Marshal fails only on invalid UTF-8, which no log or record contains
 	}
 	return text
 }

@@ -94,7 +94,7 @@ func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 type Prefix struct {
 	Size             int64         `json:"size"`
 	Root             merkle.Hash   `json:"root"`
-	ConsistencyProof []merkle.Hash `json:"growth"` // from the prefix to the whole log (RFC 6962)
+	ConsistencyProof []merkle.Hash `json:"growth"` // proves that the whole log extends the prefix (RFC 6962)
 }
 
 // Prefix returns the root and consistency proof for the first prefixSize leaves of the log, where 1 <= prefixSize <= c.Size. The

@@ -99,7 +99,7 @@ func loadCase(t *testing.T, text []byte) (verify func() error) {
 		if _, err := Verify(b, trust, known, c.Time.Time()); err != nil {
 			return err
 		}
-		if c.ID != "" && b.Record.ID != c.ID { // Verify leaves the last step to its caller
+		if c.ID != "" && b.Record.ID != c.ID { // Verify leaves the check of the identifier to its caller
 			return wrong("the bundle is not about the requested identifier")
 		}
 		return nil

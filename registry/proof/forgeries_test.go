@@ -15,7 +15,8 @@ import (
 // create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the quorum "both" needs
 // the auditor and one witness. Verify tolerates five minutes of skew, so the cases exceed that with six minutes.
 type forgery struct {
-	step     int // the violated step of "What a reader checks" in FORMAT.md
+	// step is the number of the check that the forgery violates. See "What a reader checks" in FORMAT.md.
+	step     int
 	tamper   func(*verifyArgs)
 	wantText string // a substring of the expected error
 }

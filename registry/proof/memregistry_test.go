@@ -48,7 +48,7 @@ type subjectState struct {
 	opening     merkle.Opening
 	before      merkle.Opening // the opening before the last leaf
 	entries     []Entry
-	orgStatuses uint64 // number of an organisation's status leaves
+	orgStatuses uint64 // how many status leaves the organisation has
 	orgStatus   registry.OrgStatus
 }
 

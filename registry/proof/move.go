@@ -75,7 +75,8 @@ func (v *verifier) stay(s *Subject) (policies, error) {
 
 // close validates the entry with which a source registry closed a passport. The entry's text repeats the transfer.
 func (v *verifier) close(s *Subject, e *Entry, under policies) error {
-	policy := under.at(e.Time - 1) // ignore a policy with the same timestamp, which may follow the closing in the log
+	// Ignore a policy with the same timestamp as the closing, because the log may list that policy after the closing.
+	policy := under.at(e.Time - 1)
 	s.history.SetPolicy(&policy.Policy)
 	if err := s.history.Close(e.Time); err != nil {
 		return err
@@ -97,7 +98,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 		return wrong("the arrival names another seal than the proof of the closing has")
 	}
 
-	s.closedIn = s.ClosedIn() // copy the Go map, which is shared with the client's Subject
+	s.closedIn = s.ClosedIn() // clone s.closedIn, because the client's Subject shares it
 	s.closedIn[s.country] = v.closings[s.arrivals].timelineNumber
 
 	to := s.history.Lineage().LastMove().To

@@ -44,8 +44,9 @@ type randomHistory struct {
 	*scene
 	passports, organisations []registry.ID
 	seen                     map[merkle.Key]*Subject
-	policySigner             int  // index of the current accreditation key: see accreditationKey
-	skipUndoStack            bool // set if operations have the same timestamp as a policy, so that their recovery window is ambiguous
+	policySigner             int // index of the current accreditation key: see accreditationKey
+	// skipUndoStack is set if operations share a timestamp with a policy. The recovery window of such operations is ambiguous.
+	skipUndoStack bool
 }
 
 var keyNames = []string{"safe", "phone", "thief"}

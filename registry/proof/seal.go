@@ -19,8 +19,11 @@ import (
 
 // Time limits that Verify enforces.
 const (
-	MaxAge  = 5 * time.Minute // maximum age of a seal, and of the cosignature that completed its quorum
-	MaxSkew = 5 * time.Minute // maximum offset between a seal and a cosignature; also how far in the future a seal may be
+	// MaxAge is the maximum age of a seal. It also applies to the cosignature that completed the quorum.
+	MaxAge = 5 * time.Minute
+	// MaxSkew is the maximum time between a seal and a cosignature. It also limits how far a seal may be ahead of the local
+	// clock.
+	MaxSkew = 5 * time.Minute
 )
 
 // Checkpoint is a signed state of a log. Its seal commits to the map, and so to everything in an Answer.
@@ -28,13 +31,15 @@ type Checkpoint struct {
 	Origin string
 	Size   int64
 	Root   merkle.Hash // the log's root hash
-	Note   string      // the signed text; two notes with the same size and different roots prove a fork
-	Epoch  uint64      // timeline number
+	// Note is the signed text. Two notes with the same size and different roots prove a fork.
+	Note  string
+	Epoch uint64 // timeline number
 
 	// Time is the time at which the proved facts are known to be true. It is the earlier of two times: the seal's, and that of
 	// the cosignature that completed the quorum.
-	Time   time.Time
-	Quorum string // the trust file's witness or group that cosigned; "none" if no cosignature was required
+	Time time.Time
+	// Quorum names the witness or group in the trust file that cosigned. It is "none" if no cosignature was required.
+	Quorum string
 }
 
 // opened is a checkpoint with a verified signature from a log in the trust file.

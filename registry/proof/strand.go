@@ -14,10 +14,12 @@ const ProviderUnproved registry.Withheld = "provider-unproved"
 // Strand is a verified strand: the registry disclosed it, and the record lists its digest.
 type Strand struct {
 	registry.Disclosure
-	Accepted  *registry.AcceptanceState // the provider's latest statement; nil unless it is known to be valid
-	Endpoints []string                  // the data's URLs; empty if Withheld is set
+	// Accepted is the provider's latest statement, if that statement is known to be valid. Otherwise Accepted is nil.
+	Accepted  *registry.AcceptanceState
+	Endpoints []string // the data's URLs; empty if Withheld is set
 	Withheld  registry.Withheld
-	Lapsed    bool // the provider accepted, but with a key that is declared stolen or no longer valid
+	// Lapsed means that the provider accepted the strand with a key that has been declared stolen or is no longer valid.
+	Lapsed bool
 
 	// Last is the latest logged statement about the strand, or nil. If Withheld is ProviderForeign or ProviderUnproved, its
 	// signature has not been verified: see registry.Keyring.Counts.
@@ -35,7 +37,7 @@ func (v *verifier) strands(b *Bundle) error {
 		return v.version(b, history)
 	}
 	var record *registry.Record
-	if history != nil && history.Lineage().Status != registry.Deactivated { // a passport closed for a move keeps its strands
+	if history != nil && history.Lineage().Status != registry.Deactivated { // a passport keeps its strands when it is closed for a move
 		record = history.InForce()
 	}
 	return v.strandsIn(b, record, &v.answer.Strands)

@@ -17,20 +17,21 @@ type Subject struct {
 	origin      string             // the log's origin
 	last        registry.Millis    // time of the last entry
 	history     *registry.Replay   // records only
-	orgStatus   registry.OrgStatus // organisations only: from the latest status leaf
+	orgStatus   registry.OrgStatus // organisations only: the status in the latest status leaf
 	orgStatuses uint64             // number of status leaves
 	statusAt    uint64             // see LastStatusAt
 	statuses    []Status           // organisations only
-	lastLeaves  uint64             // number of leaves of the last entry
+	lastLeaves  uint64             // how many leaves the last entry has
 	policies    policies           // the policy subject only
-	chains      []merkle.Hash      // hash chain after each replayed leaf but the last
+	chains      []merkle.Hash      // the hash chain after each replayed leaf, except the last leaf
 
 	country  registry.Country                    // the country whose log proved Opening; empty for a Subject from Remembered
 	left     map[registry.Country]merkle.Opening // see Left
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	older *Subject // if history is nil, the latest earlier Subject that has a history
+	// older is used if the history field is nil. It is the latest earlier Subject that has a history.
+	older *Subject
 }
 
 // Status is a registry operator's accreditation decision about an organisation.

@@ -29,11 +29,13 @@ type Trust struct {
 	sum       [sha256.Size]byte // see Sum
 	keysSum   [sha256.Size]byte // see KeysSum
 
-	firstQuorum string // the quorum that IsFirstQuorum tests; set only by WithWitnessesOf
+	// firstQuorum is the quorum that IsFirstQuorum tests. Only WithWitnessesOf sets it.
+	firstQuorum string
 
-	successors map[successor]uint64 // the first timeline number of each successor
-	ever       *Trust               // current and former logs; nil if the file lists no former log
-	zone       *Zone                // nil without a root zone
+	// successors maps a country and an accreditation key to the first timeline number for which the key is a successor.
+	successors map[successor]uint64
+	ever       *Trust // current and former logs; nil if the file lists no former log
+	zone       *Zone  // nil without a root zone
 }
 
 // origin holds the keys and URLs of one log. A log has several keys after a key rotation.
@@ -136,7 +138,7 @@ type trustParser struct {
 	anyLog bool
 	former *trustParser      // collects Trust.ever
 	used   map[string]bool   // names that already belong to a group
-	keys   map[string]string // maps each public key to its registry, or to "" for a witness
+	keys   map[string]string // maps each public key to its registry; a witness's key maps to ""
 }
 
 func (p *trustParser) line(line string) error {

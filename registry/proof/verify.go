@@ -20,7 +20,8 @@ type Answer struct {
 	Strands []Strand // the record's strands that the registry disclosed
 	Version *Version // set instead of Strands if the bundle names a version of the record
 
-	Zone registry.ZoneVersion // the root zone version that the registry follows; only for that subject
+	// Zone is the root zone version that the registry follows. It is set only if the bundle looks up the root zone's subject.
+	Zone registry.ZoneVersion
 
 	subjects map[merkle.Key]*Subject
 }
@@ -101,7 +102,7 @@ func (vr *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now tim
 	v.home = home
 	v.memory = vr.memory
 	switch err := v.all(b); {
-	case err != nil && unsigned != nil: // drop ErrNoQuorum, because the bundle is invalid even with a quorum
+	case err != nil && unsigned != nil: // do not wrap ErrNoQuorum: a quorum would not make the bundle valid
 		return nil, fmt.Errorf("%v; and %w", unsigned, err)
 	case err != nil || unsigned != nil:
 		return nil, cmp.Or(err, unsigned)
@@ -118,7 +119,7 @@ type verifier struct {
 	home     registry.Home
 	memory   registry.Memory // can be nil
 	before   Known           // can be nil
-	policies policies        // nil if the bundle does not prove them
+	policies policies        // nil if the bundle does not prove the policies
 	closings []closed        // the current record's verified closings
 }
 

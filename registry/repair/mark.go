@@ -33,15 +33,16 @@ type operationMark struct {
 	Name      digest
 	Keys      digest // hash of the current rotation keys and listed keys
 	Strongest digest // hash of the owner's strongest rotation key
-	Iat       int64  // the latest iat of all operations, since signers' clocks may differ
-	Leaving   bool   // the operation is a transfer
+	// Iat is the highest iat of all operations. It may not be the last operation's iat, because signers' clocks differ.
+	Iat     int64
+	Leaving bool // the operation is a transfer
 }
 
 // statusMark summarises an organisation's latest status.
 type statusMark struct {
 	Content digest
 	Iat     int64
-	Epoch   uint64 // the organisation's epoch, which a sale raises
+	Epoch   uint64 // the organisation's epoch, which rises when the organisation is sold
 }
 
 // digest is a SHA-256 hash truncated to 128 bits. That is enough, because a forger would need a second preimage.

@@ -24,7 +24,7 @@ var errTooLong = fmt.Errorf("the line is longer than %d bytes: expected one reco
 // schema is a compiled JSON Schema, along with the fields that error messages and Members use.
 type schema struct {
 	Title       string             `json:"title"`
-	Description string             `json:"description"` // for a member: the expected form of its value
+	Description string             `json:"description"` // the expected form of the value, if the schema describes a member
 	Properties  map[string]*schema `json:"properties"`
 	Required    []string           `json:"required"`
 	Examples    []json.RawMessage  `json:"examples"`
@@ -71,7 +71,8 @@ func (s Shape) validate(record map[string]any) (month string, _ error) {
 	}
 	err := c.validator.Validate(record)
 	if invalid, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
-		err = errors.New(slices.Min(c.reasons(invalid))) // pick deterministically: the library's order is random
+		// The library lists the reasons in random order. Taking the smallest makes the error deterministic.
+		err = errors.New(slices.Min(c.reasons(invalid)))
 	}
 	if date, ok := record[s.date].(string); ok && s.Dated && err == nil {
 		month = date[:len("2026-03")]

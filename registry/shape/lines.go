@@ -12,7 +12,7 @@ import (
 // Line is one line of an NDJSON file of records.
 type Line struct {
 	Number int    // starting at 1
-	Record []byte // without the line ending; nil if the line is invalid
+	Record []byte // the line without its line ending; nil if the line is invalid
 	Bad    error  // why the line is not a valid record
 }
 

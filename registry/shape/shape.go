@@ -18,7 +18,8 @@ import (
 type Shape struct {
 	Name  string
 	Class string // the DPV class of the strands that hold such records
-	Dated bool   // records are filed by month; otherwise there is one record, in NAME/current.ndjson
+	// Dated means that records are filed by month. An undated shape has one record, in NAME/current.ndjson.
+	Dated bool
 
 	date string // the member that determines a record's month
 }
@@ -71,7 +72,7 @@ func (s Shape) Title() string { return compiled()[s.Name].Title }
 type Name struct {
 	Shape  string
 	Month  string // such as "2026-03"
-	Source string // such as "amazon"; begins with "added-" for an appended file
+	Source string // for example "amazon"; an appended file's source begins with "added-"
 }
 
 // ParseName parses a file name relative to its strand. It reports false unless the name is SHAPE/MONTH.SOURCE.ndjson for a dated

@@ -108,7 +108,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 		_, row, _ := strings.Cut(string(manual), "\n| `"+s.Name+"` |")
 		row, _, _ = strings.Cut(row, "\n")
 		for _, m := range s.Members()[1:] {
-			name := m.Name[strings.Index(m.Name, ".")+1:] // without the parent of a nested member
+			name := m.Name[strings.Index(m.Name, ".")+1:] // drop the "parent." prefix of a nested member
 			if !strings.Contains(row, "`"+name+"`") {
 				t.Errorf("the manual's row of %s lacks %s", s.Name, m.Name)
 			}

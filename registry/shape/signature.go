@@ -21,7 +21,7 @@ const TypSignature = "dcann-records+jwt"
 // Reasons for rejecting a signature, in addition to grant.EpochChanged and the reasons for a missing proof.
 const (
 	FalseSignature grant.Reason = "false-signature" // the signature covers other content, or its key is not valid
-	SignerInactive grant.Reason = "signer-inactive" // genuine, but the company is not currently accredited
+	SignerInactive grant.Reason = "signer-inactive" // the signature is genuine, but the company is not currently accredited
 )
 
 // Signed is the JWS payload of a signature over records.

@@ -13,10 +13,10 @@ const (
 	PathToken    = "dcann/token"
 	PathPlaces   = "dcann/places/" // + a strand ID
 	PathHolder   = "dcann/holder"
-	PathGrants   = "dcann/grants" // + "/" + a grant ID
+	PathGrants   = "dcann/grants" // a grant's route adds "/" and the grant ID
 	PathReceipts = "dcann/receipts"
 	PathNews     = "dcann/news"
-	PathDeleted  = "dcann/deleted" // + "/" + a Deleted.ID
+	PathDeleted  = "dcann/deleted" // an item's route adds "/" and a Deleted.ID
 
 	PathInvitation = "dcann/invitation"
 )
@@ -32,8 +32,10 @@ type Scope string
 
 // The scopes that are not tied to a grant.
 const (
-	ScopeHolder  Scope = "holder"  // a passport's folders, data, grants and receipts; needs an auth key
-	ScopeGrantee Scope = "grantee" // lets a company read its receipts and grant feed, and give up a grant; needs a signing key
+	// ScopeHolder gives access to a passport's folders, data, grants and receipts. It needs an auth key.
+	ScopeHolder Scope = "holder"
+	// ScopeGrantee lets a company read its receipts and its grant feed, and give up a grant. It needs a signing key.
+	ScopeGrantee Scope = "grantee"
 )
 
 // ScopePrefix is the prefix of a grant's scope. The grant ID follows it.
@@ -79,7 +81,7 @@ const (
 	FeatureByName  Feature = "by-name" // a move deletes only the files that the wallet lists: see Session.DeleteMoved
 
 	FeatureNews      Feature = "news"      // serves the grant feed at PathNews
-	FeatureRewind    Feature = "rewind"    // after a restore, can rewind the grant feed to just before the loss
+	FeatureRewind    Feature = "rewind"    // can rewind the grant feed to just before the data that a restore lost
 	FeatureNotices   Feature = "notices"   // posts notices to companies
 	FeatureSubscribe Feature = "subscribe" // accepts grants with the subscribe action, and counts changes to the granted data
 )
@@ -114,7 +116,7 @@ type PlaceRequest struct {
 	Room    Room   `json:"room,omitzero"`    // the space needed; sent with From
 	Path    string `json:"path,omitzero"`    // the folder's path; sent with To, Cancel and Arrived
 	To      End    `json:"to,omitzero"`      // the destination of this folder's files
-	Freeze  bool   `json:"freeze,omitzero"`  // with To: make the folder read-only
+	Freeze  bool   `json:"freeze,omitzero"`  // make the folder read-only; sent with To
 	Cancel  bool   `json:"cancel,omitzero"`  // clear To, and accept writes again
 	Arrived bool   `json:"arrived,omitzero"` // the move into this folder is finished
 }
@@ -135,7 +137,9 @@ type Copied string
 
 // The values of Copied, which say whether a move copied every file.
 const (
-	CopiedAll  Copied = "all"  // a gate with FeatureByName fails with Precondition if the folder still lists a file
+	// CopiedAll says that the move copied every file. If the folder still lists a file, a gate with FeatureByName rejects the
+	// request with Precondition.
+	CopiedAll  Copied = "all"
 	CopiedSome Copied = "some" // the holder has agreed to leave uncopied files behind
 )
 
@@ -161,10 +165,12 @@ const (
 
 // Place is a folder, in which a gate stores the files of one strand.
 type Place struct {
-	ID         string `json:"id"`
-	Path       string `json:"path"`
-	State      string `json:"state"`
-	Disclosure string `json:"disclosure,omitzero"` // set only in a Holder: the disclosure in the record, or else the newest
+	ID    string `json:"id"`
+	Path  string `json:"path"`
+	State string `json:"state"`
+	// Disclosure is set only in a Holder. It is the disclosure that the passport's record lists. If the record lists none, it is
+	// the newest disclosure.
+	Disclosure string `json:"disclosure,omitzero"`
 
 	// These fields hold the state of a move. From stays set after the move, so that each of the holder's devices can find the old
 	// vault.
@@ -172,7 +178,8 @@ type Place struct {
 	Arrived bool `json:"arrived,omitzero"` // the move into this folder is finished
 	To      End  `json:"to,omitzero"`
 	Frozen  bool `json:"frozen,omitzero"` // the folder is read-only
-	Used    bool `json:"used,omitzero"`   // in use before the move, so it may hold files that the move did not copy
+	// Used means that the folder was in use before the move. It may therefore hold files that the move did not copy.
+	Used bool `json:"used,omitzero"`
 }
 
 // Live is the status of a grant that has not ended and is not paused.
@@ -183,9 +190,9 @@ type Held struct {
 	Name      grant.Name  `json:"name"`
 	Grant     string      `json:"grant"`
 	Status    string      `json:"status"`             // Live, "revoked", "replaced", "expired" or "paused"
-	Provider  registry.ID `json:"provider,omitzero"`  // if replaced: the successor's provider
+	Provider  registry.ID `json:"provider,omitzero"`  // the provider of the new grant, if Status is "replaced"
 	Successor grant.Name  `json:"successor,omitzero"` // if replaced
-	Receipt   string      `json:"receipt,omitzero"`   // if revoked or replaced: the receipt for that event
+	Receipt   string      `json:"receipt,omitzero"`   // the receipt for the revocation or replacement, if any
 }
 
 // Holder lists the folders and grants that a gate stores for a passport. To get the next page of grants, send Next as the "after"

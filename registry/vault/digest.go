@@ -16,8 +16,9 @@ import (
 // File headers that a gate supports in addition to those of any web server.
 const (
 	HeaderDigest   = "Repr-Digest"    // RFC 9530, with sha-256
-	HeaderModified = "Dcann-Modified" // RFC 3339: the modification time that the holder sets
-	HeaderSpelling = "Dcann-Spelling" // "any": a write also matches a name that differs only in Unicode normalisation
+	HeaderModified = "Dcann-Modified" // the modification time that the holder sets, in RFC 3339 format
+	// HeaderSpelling, with the value "any", lets a write also match a name that differs only in Unicode normalisation.
+	HeaderSpelling = "Dcann-Spelling"
 )
 
 // FormatDigest returns the value of HeaderDigest for a SHA-256.

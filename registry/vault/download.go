@@ -67,7 +67,7 @@ func sameVersion(first, later http.Header) bool {
 		other, _ := ParseDigest(later)
 		return string(digest) == string(other)
 	}
-	modified := later.Get("Last-Modified") // a 206 may omit it
+	modified := later.Get("Last-Modified") // a 206 response may omit this header
 	return first.Get("Etag") == later.Get("Etag") && (modified == "" || modified == first.Get("Last-Modified"))
 }
 
@@ -82,11 +82,12 @@ type resumingBody struct {
 
 	size    int64     // the file's size; negative while unknown
 	offset  int64     // how many bytes Read has returned
-	broken  error     // the error that cut short the body in the part field
+	broken  error     // the error with which the latest response body broke off
 	brokeAt time.Time // time of the first failure since the last byte arrived
 	final   error     // the sticky error that every further Read returns
 
-	mu   sync.Mutex    // guards the part field: during a move, a transport reads while another goroutine may call Close
+	// mu guards the part field. During a move, a transport calls Read while another goroutine may call Close.
+	mu   sync.Mutex
 	part io.ReadCloser // the body of the latest response; only Read replaces it
 }
 
@@ -161,7 +162,9 @@ func (b *resumingBody) backOff() bool {
 // requestRest sets b.part to a body that begins at b.offset, or reports that the file has changed.
 func (b *resumingBody) requestRest() (changed bool, _ error) {
 	from := b.offset
-	if b.size < 0 { // request the last byte again: if the whole file has arrived, a range after it would be invalid
+	// The whole file may have arrived already, and a range after its end would be invalid. Request the last byte again to avoid
+	// that.
+	if b.size < 0 {
 		from = max(from-1, 0)
 	}
 	header := http.Header{"Range": {fmt.Sprintf("bytes=%d-", from)}}

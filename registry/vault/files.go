@@ -242,7 +242,7 @@ func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, 
 	omitted = map[string]int{}
 	slash := strings.LastIndex(prefix, "/") + 1
 	folders := []string{prefix[:slash]}
-	begin := prefix[slash:] // applies only to the first folder
+	begin := prefix[slash:] // the rest of the prefix, which filters only the first folder
 	for len(folders) > 0 {
 		folder := folders[0]
 		folders = folders[1:]

@@ -28,10 +28,12 @@ type Gate struct {
 
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
-	features  *[]Feature    // a pointer, so that Gate stays comparable; nil if the gate lists none
-	fileBytes int64         // maximum file size; 0 if the gate announces none
-	closed    bool          // the provider has deactivated its record
-	strict    bool          // require the gate's headers on every 2xx, because the metadata response had them
+	// features is nil if the gate lists no features. It is a pointer so that Gate stays comparable.
+	features  *[]Feature
+	fileBytes int64 // maximum file size; 0 if the gate announces none
+	closed    bool  // the provider has deactivated its record
+	// strict is set if the metadata response had the gate's headers. Every 2xx response must then have them too.
+	strict bool
 }
 
 // Has reports whether the gate lists a feature.
@@ -65,7 +67,8 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	defer cancel()
 	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
 	answer, err := g.send(ctx, http.MethodGet, address, nil, nil)
-	if errors.Is(err, NotFound) || isEnding(grant.ReasonOf(err)) { // "revoked" or "expired" makes no sense without a grant
+	// This request involves no grant, so a real gate would not answer "revoked" or "expired".
+	if errors.Is(err, NotFound) || isEnding(grant.ReasonOf(err)) {
 		return nil, grant.Errorf(WrongGate, "the provider %s runs no gate at %s, its registered endpoint", provider, g.Issuer)
 	}
 	if err != nil {

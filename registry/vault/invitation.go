@@ -17,8 +17,9 @@ import (
 
 // Redemption is the body of a POST to PathInvitation.
 type Redemption struct {
-	Invitation string   `json:"invitation"`
-	Taken      []string `json:"taken,omitempty"` // IDs that the passport already uses, which new folders must avoid
+	Invitation string `json:"invitation"`
+	// Taken lists the IDs that the passport already uses. New folders must not get these IDs.
+	Taken []string `json:"taken,omitempty"`
 }
 
 // Redeemed is the response to a Redemption.

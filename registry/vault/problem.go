@@ -34,7 +34,7 @@ const (
 	Moving           grant.Reason = "moving"  // the folder is read-only while it moves to another vault
 
 	// Only a gate with an upstream returns these reasons, and only when a folder is moved or deleted.
-	Testing       grant.Reason = "testing"        // the gate's test of its upstream is still running
+	Testing       grant.Reason = "testing"        // the gate is still testing its upstream
 	UnsafeStorage grant.Reason = "unsafe-storage" // the upstream has not passed the gate's test
 	FilesRemain   grant.Reason = "files-remain"   // the folder is deleted, but its files may remain
 
@@ -110,7 +110,7 @@ type Problem struct {
 	Reason     grant.Reason `json:"reason,omitzero"`
 	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds, as in the header Retry-After
-	Provider   registry.ID  `json:"provider,omitzero"`   // if replaced: the successor's provider
+	Provider   registry.ID  `json:"provider,omitzero"`   // the provider of the new grant, if the grant was replaced
 	Successor  grant.Name   `json:"successor,omitzero"`  // if replaced
 	Exp        int64        `json:"exp,omitzero"`        // if expired
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error

@@ -35,7 +35,9 @@ type Session struct {
 	by    grant.Signer
 	scope Scope
 
-	fetching chan struct{} // a lock held while fetching a token; blocking on a mutex would stall synctest's clock
+	// fetching is the lock that is held while a token is fetched. It is a channel because blocking on a mutex would stall
+	// synctest's clock.
+	fetching chan struct{}
 	token    atomic.Pointer[Token]
 	until    time.Time
 }
@@ -149,7 +151,7 @@ func (s *Session) Disclose(ctx context.Context, strandID, disclosure string) (Pl
 }
 
 func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Place, _ error) {
-	if HasFolders(r.Invitation) { // the code may be for another vault, so this vault must not see it
+	if HasFolders(r.Invitation) { // the invitation may be for another vault, so do not send it to this one
 		return p, ErrHasFolders
 	}
 

@@ -37,7 +37,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, source, destination *clie
 		return err
 	}
 
-	if logged.Count > left.Count { // the source may have lost an earlier move to this destination
+	if logged.Count > left.Count { // the source may have lost an earlier move to this destination in a restore
 		home, err := bundleAtHome(ctx, destination, id)
 		if err != nil && !errors.Is(err, registry.Misdirected) {
 			return err

@@ -84,7 +84,7 @@ func (t Proved) checkLostMove(c *client.Client) error {
 // checkHome checks that the passport has not left c's country. If the saved proof contains a move and comes from another country,
 // c must prove that the passport has since moved to c's country.
 func (w *Wallet) checkHome(ctx context.Context, c *client.Client, id registry.ID) error {
-	kept, _ := w.Dir.Kept(id) // Prove reports a damaged proof
+	kept, _ := w.Dir.Kept(id) // ignore a damaged proof here, because Prove reports it
 	if kept.Proof == nil || len(kept.Proof.Record.Closings) == 0 {
 		return nil
 	}

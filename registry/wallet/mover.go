@@ -27,9 +27,10 @@ type Move struct {
 	// already logged.
 	Transfer func(context.Context) error
 
-	Wait     time.Duration // the longest time to wait for the recovery window to end
-	Overdue  time.Duration // how long after the window's end to wait for the source to close the passport
-	Discreet bool          // leave private strands' acceptances behind: see Closing.LeaveBehind
+	Wait time.Duration // the longest time to wait for the recovery window to end
+	// Overdue is how long to wait for the source to close the passport, after the recovery window has ended.
+	Overdue  time.Duration
+	Discreet bool // do not move the acceptances of private strands; see Closing.LeaveBehind
 
 	// Hide decides whether to leave private strands' acceptances behind. Moving them would make them public. Hide is called only
 	// if Discreet is false and a provider has accepted a private strand. It receives the IDs of the accepted private strands, and

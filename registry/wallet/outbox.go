@@ -29,9 +29,9 @@ type Outbox struct {
 
 // Letter is a signed operation or statement that the registry has not confirmed yet.
 type Letter struct {
-	Command string          `json:"command"` // the command line that created it, for display
-	Same    string          `json:"same"`    // a fingerprint that matches when the same command is run again
-	ID      registry.ID     `json:"id"`      // the record that the object creates or changes
+	Command string          `json:"command"` // the command line that created the letter, for display
+	Same    string          `json:"same"`    // the command's fingerprint, used to recognise a repeated command
+	ID      registry.ID     `json:"id"`      // the record that the letter creates or changes
 	Op      registry.OpID   `json:"op"`      // the object's ID
 	Strand  registry.Digest `json:"strand,omitzero"`
 	Object  string          `json:"object"` // the signed text, exactly as it is sent
@@ -57,7 +57,7 @@ func OpenOutbox(ctx context.Context, path string, onLockWait func()) (*Outbox, e
 	if err != nil {
 		return nil, errors.Join(err, b.file.Close())
 	}
-	if json.Unmarshal(text, &b.letter) != nil { // a partly written letter was never sent
+	if json.Unmarshal(text, &b.letter) != nil { // a partly written letter cannot have been sent
 		b.Empty()
 	}
 	return b, nil

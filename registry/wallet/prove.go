@@ -185,7 +185,8 @@ func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t
 	if err == nil && t.Kept.Proof != nil {
 		err = t.checkConsistency(ctx, c)
 	}
-	if t.Untimely != nil { // an old proof that lacks later changes is no evidence against the registry
+	// An old proof may lack later changes, so it is not evidence against the registry.
+	if t.Untimely != nil {
 		return t, err
 	}
 
@@ -219,7 +220,8 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept Kept
 	if w.Dir != "" {
-		kept, _ = w.Dir.Kept(id) // a damaged proof must not block a recovery; keepProof reports it
+		// Ignore a damaged proof here, because it must not block a recovery. keepProof reports the damage.
+		kept, _ = w.Dir.Kept(id)
 	}
 	history, _, err := c.Replay(ctx, id)
 	if err != nil {
@@ -232,7 +234,7 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 
 	t, err := w.Prove(ctx, c, id)
 	switch {
-	case errors.Is(err, errtag.ProofUntrusted): // for example, an old trust file after a restore
+	case errors.Is(err, errtag.ProofUntrusted): // for example, the trust file predates a restore
 		return history, errors.Join(lacking, err)
 	case errors.Is(err, errtag.TransferLost), errors.Is(err, errtag.Emigrated):
 		return history, err

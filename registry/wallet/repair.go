@@ -123,7 +123,7 @@ func (l *Loss) wrongKey(wanted *registry.Record) error {
 // firstUnwanted returns the oldest unwanted operation that the given key can undo, or "". An operation is unwanted if the owner
 // had undone it or has never seen it.
 func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
-	if l.ownerHasSigned() { // the owner has already decided about those operations
+	if l.ownerHasSigned() { // the owner has already chosen which operations to keep
 		return "", nil
 	}
 

@@ -19,7 +19,7 @@ import (
 type Trusted struct {
 	*proof.Trust
 	Text []byte
-	From string // the file's source, for messages
+	From string // where the trust file came from, for messages
 }
 
 // ErrNoTrust is the error that a Wallet.Trust function returns to make the wallet use its default trust rules.

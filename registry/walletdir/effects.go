@@ -185,7 +185,7 @@ func (e *OperationEffects) listed(previous, next *registry.Record, stolen []jws.
 		at := find(before, k)
 		isStolen := slices.Contains(stolen, k.Key)
 		switch {
-		case at < 0 && isStolen: // listed again only to declare the theft
+		case at < 0 && isStolen: // the key is listed again only to declare it stolen
 		case at < 0:
 			e.add(false, "key %s (%s) added (use: %s)", k.ID, k.Key, joined(k.Use))
 		case !slices.Equal(k.Use, before[at].Use):

@@ -26,9 +26,10 @@ type StrandInventory struct {
 
 	dir     wallet.Dir
 	strands map[registry.Digest]registry.Disclosure
-	stated  map[registry.Digest]wire.Strand // the strands that the registry returned to the holder; nil until FetchPrivateStrands has succeeded
+	// stated holds the strands that the registry returned to the holder. It is nil until FetchPrivateStrands has succeeded.
+	stated map[registry.Digest]wire.Strand
 
-	upperCase bool // write country codes in upper case in effects
+	upperCase bool // the effects show country codes in upper case
 }
 
 // NewStrandInventory collects the strands from a verified history and from the wallet directory, plus any that are passed as

@@ -18,7 +18,7 @@ import (
 // The values of HolderNotice.Event.
 const (
 	EventChanged   = "changed"   // the record was changed without this wallet
-	EventUnchecked = "unchecked" // the check fails, so a theft would go unnoticed
+	EventUnchecked = "unchecked" // the record cannot be checked, so a theft would go unnoticed
 	EventTest      = "test"
 )
 
@@ -29,7 +29,7 @@ type HolderNotice struct {
 	Lines     []string
 	UndoUntil time.Time // the earliest deadline for undoing a change; zero if nothing can be undone
 
-	about []string // identifies the notice for deduplication: operation IDs, or the kind of a failure
+	about []string // the deduplication key: operation IDs, or the kind of a failure
 }
 
 // NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an

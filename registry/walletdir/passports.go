@@ -20,13 +20,13 @@ import (
 // PassportSummary is the locally stored information about a passport.
 type PassportSummary struct {
 	ID       registry.ID      `json:"id"`
-	Own      bool             `json:"own"`             // the wallet has its device keys
-	Status   registry.Status  `json:"status,omitzero"` // as of the last known operation
-	To       registry.Country `json:"to,omitzero"`     // the destination country, if that operation was a transfer
+	Own      bool             `json:"own"`             // the wallet has device keys for the passport
+	Status   registry.Status  `json:"status,omitzero"` // the status after the last known operation
+	To       registry.Country `json:"to,omitzero"`     // the destination country, if the last known operation was a transfer
 	Changed  wire.Time        `json:"changed,omitzero"`
 	Registry string           `json:"registry,omitzero"`
-	Keys     []string         `json:"keys"`    // names of its rotation keys in the wallet directory
-	Strands  []string         `json:"strands"` // names of the strands that the wallet directory knows
+	Keys     []string         `json:"keys"`    // names of the passport's rotation keys that the wallet directory holds
+	Strands  []string         `json:"strands"` // names of the strands that are saved in the wallet directory
 
 	last   *registry.Operation
 	record *registry.Record

@@ -28,7 +28,7 @@ const (
 
 // Overrule overrides a witness's objection to the log.
 type Overrule struct {
-	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
+	Witness string `json:"witness"` // the witness's name in the trust file, or OverruleBackups
 }
 
 // OverruleBackups is a special value for Overrule.Witness. It overrides a different objection: that the backup files contain
@@ -37,7 +37,7 @@ const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
 type Join struct {
-	Address string `json:"address"` // host:port where the other nodes reach it
+	Address string `json:"address"` // the host:port at which the other nodes reach the new node
 	Name    string `json:"name"`
 	Replica bool   `json:"replica"` // join as a permanent non-voter
 }
@@ -49,7 +49,7 @@ type Remove struct {
 
 // Transfer transfers leadership to another member.
 type Transfer struct {
-	To string `json:"to"` // a voter; if empty, the one with the most entries
+	To string `json:"to"` // the name of a voter; if empty, the voter with the most entries is chosen
 }
 
 // Check is a request to compare the states of all members.
@@ -61,9 +61,9 @@ type Check struct {
 // queried node's view.
 type Overview struct {
 	Node           string `json:"node"`             // name of the node that answered
-	Leader         string `json:"leader,omitempty"` // name; empty if no leader is known
+	Leader         string `json:"leader,omitempty"` // the leader's name; empty if no leader is known
 	Term           uint64 `json:"term"`
-	Commit         uint64 `json:"commit"` // commit index as known to Node
+	Commit         uint64 `json:"commit"` // the commit index, according to the node that answered
 	ClusterVersion uint32 `json:"level"`
 
 	// Removed says that the queried node is no longer a cluster member. The overview then has only that node's local view.
@@ -150,9 +150,9 @@ type NodeStatus struct {
 	// leader has not heard from the member since the election.
 	Heard *int64 `json:"heardMillis,omitempty"`
 
-	Applied  uint64 `json:"applied"`  // index of the last entry applied to its state
-	Durable  uint64 `json:"durable"`  // index of the last entry that is durable in its state
-	Last     uint64 `json:"last"`     // index of its last Raft log entry
+	Applied  uint64 `json:"applied"`  // index of the last entry that the member has applied
+	Durable  uint64 `json:"durable"`  // index of the last entry that is durable in the member's state
+	Last     uint64 `json:"last"`     // index of the last entry in the member's Raft log
 	LastTerm uint64 `json:"lastTerm"` // term of that entry; a Raft log with a higher term is newer
 	Lag      uint64 `json:"lag"`      // entries between the leader's commit index and Applied
 
@@ -169,15 +169,15 @@ type NodeStatus struct {
 	// Lacks is set if a joining member has caught up but cannot become a voter. It is the fault that prevents the promotion.
 	Lacks HealthFault `json:"lacks,omitzero"`
 
-	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports
+	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that the member's release supports
 	Version           string `json:"version"`  // version of its software
-	Healthy           bool   `json:"healthy"`  // it is caught up, has no faults, and recently contacted a leader
+	Healthy           bool   `json:"healthy"`  // the member is caught up, has no faults, and recently contacted a leader
 
 	// Release is the member's release number, such as 0.22.0. In a build from source, the Version field does not include that
 	// number. Earlier releases omit the Release field.
 	Release string `json:"release,omitempty"`
 
-	Stale bool `json:"stale,omitzero"` // it refuses lookups, because its data may be too old
+	Stale bool `json:"stale,omitzero"` // the member refuses lookups, because its data may be too old
 
 	// Fitness is the worst grade among the member's Overview.HealthFaults, or Fit if it has none.
 	Fitness Fitness `json:"fitness,omitempty"`
@@ -189,8 +189,9 @@ type NodeStatus struct {
 
 // CheckReport compares the state of all members at one index.
 type CheckReport struct {
-	Index uint64      `json:"index"`
-	Equal bool        `json:"equal"` // all members returned the same hash; with Check.Full, their rows also match that hash
+	Index uint64 `json:"index"`
+	// Equal means that all members returned the same hash. If Check.Full was set, their rows also match that hash.
+	Equal bool        `json:"equal"`
 	Full  bool        `json:"full"`
 	Nodes []NodeCheck `json:"nodes"` // sorted by name
 }
@@ -202,9 +203,10 @@ type HistoryCheck struct {
 	Unverifiable int64 `json:"unverifiable"` // records that clients reject
 	Unchecked    int64 `json:"unchecked"`    // records that the node could not check in full
 
-	FirstBadEntry Time   `json:"firstBadEntry,omitzero"` // registry time of the earliest invalid entry
-	Incomplete    string `json:"incomplete,omitzero"`    // why the check ended early; the remaining records are also unchecked
-	Next          string `json:"next,omitzero"`          // the next call's "after" parameter; empty on the last page
+	FirstBadEntry Time `json:"firstBadEntry,omitzero"` // registry time of the earliest invalid entry
+	// Incomplete says why the check ended early. The remaining records were not checked either.
+	Incomplete string `json:"incomplete,omitzero"`
+	Next       string `json:"next,omitzero"` // the next call's "after" parameter; empty on the last page
 }
 
 // Add adds the counts of another HistoryCheck to c, and keeps the earlier FirstBadEntry.
@@ -220,17 +222,19 @@ func (c *HistoryCheck) Add(part HistoryCheck) {
 // NodeCheck is one member's result in a CheckReport.
 type NodeCheck struct {
 	Name string `json:"name"`
-	Hash string `json:"hash,omitempty"` // hexadecimal; empty if there is none
+	Hash string `json:"hash,omitempty"` // in hexadecimal; empty if the member returned no hash
 	// Problem says why there is no hash, how the hash differs, or what a scan of the rows found.
 	Problem string `json:"problem,omitempty"`
 }
 
 // ClockReport describes a node's clock, and the log entries whose timestamps are ahead of that clock.
 type ClockReport struct {
-	Node  string    `json:"node"`
-	Time  time.Time `json:"time"`                  // according to the node's clock
-	Doubt string    `json:"doubt,omitempty"`       // why the clock may be wrong: the node then writes nothing
-	Ahead int64     `json:"aheadMillis,omitempty"` // how far registry time is ahead of the clock; 0 if at most 5 s
+	Node string    `json:"node"`
+	Time time.Time `json:"time"` // according to the node's clock
+	// Doubt says why the clock may be wrong. While Doubt is set, the node writes nothing.
+	Doubt string `json:"doubt,omitempty"`
+	// Ahead is how far registry time is ahead of the node's clock, in milliseconds. A difference of up to 5 s is reported as 0.
+	Ahead int64 `json:"aheadMillis,omitempty"`
 
 	// Written lists the first log entries that are dated more than 5 s ahead of the node's clock. Count is the total number of
 	// such entries.
@@ -242,7 +246,7 @@ type ClockReport struct {
 // certificate is identified by its SHA-256 fingerprint, in hex.
 type NodeCertificate struct {
 	Fingerprint string   `json:"fingerprint"`
-	Expires     string   `json:"expires"` // RFC 3339; the earliest expiry in its chain
+	Expires     string   `json:"expires"` // the earliest expiry in the certificate chain, in RFC 3339 format
 	Authority   string   `json:"authority"`
 	Trusted     []string `json:"trusted"` // sorted
 }

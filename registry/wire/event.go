@@ -38,7 +38,7 @@ type Event struct {
 	Zone registry.ZoneVersion `json:"zone,omitzero"`
 
 	// Only for seals.
-	Root  string `json:"root,omitzero"`  // the root of the map of all earlier entries, as 64 hexadecimal digits
+	Root  string `json:"root,omitzero"`  // the map's root after all earlier entries, as 64 hexadecimal digits
 	Epoch uint64 `json:"epoch,omitzero"` // the log's timeline number
 }
 

@@ -39,9 +39,10 @@ const (
 
 // The timeouts for clients. When one is exceeded, the node ends the request or closes the connection.
 const (
-	HeaderTimeout = 10 * time.Second         // for the headers of a request
-	BodySilence   = 10 * time.Second         // how long the sender of a body may stall
-	BodyRate      = 2 << 10                  // minimum bytes per second; any delay from sending more slowly counts towards BodySilence
+	HeaderTimeout = 10 * time.Second // for the headers of a request
+	BodySilence   = 10 * time.Second // how long the sender of a body may stall
+	// BodyRate is the minimum speed of a body, in bytes per second. The delay of a slower sender counts towards BodySilence.
+	BodyRate      = 2 << 10
 	BodyTimeout   = 5 * time.Minute          // for a whole body
 	WriteTimeout  = 30 * time.Second         // for the client to read the next 64 KiB of a response
 	AnswerTimeout = 2*MaxWait + WriteTimeout // from a request to the end of a response of at most 64 KiB
@@ -66,7 +67,7 @@ const SiteShares = 8
 
 // The extra cost of expensive requests, charged against the limit on requests per second.
 const (
-	BatchCost   = 1   // requests charged per operation in a batch
-	ResolveCost = 100 // a batch is charged one request per this many identifiers, rounded down
-	ScanCost    = 10  // one request per this many scanned operations or organisations, rounded down
+	BatchCost   = 1   // each operation in a batch counts as this many requests
+	ResolveCost = 100 // this many identifiers in a batch count as one request, rounded down
+	ScanCost    = 10  // this many scanned operations or organisations count as one request, rounded down
 )

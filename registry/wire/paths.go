@@ -10,16 +10,16 @@ import (
 
 // The paths of the public API, except the paths for writes, which are in Submissions.
 const (
-	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
+	PathIdentifiers   = "/1.0/identifiers/" // W3C DID Resolution; a DID follows
 	PathRecords       = "/v1/records/"      // + DID
-	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
-	SuffixJWKS        = "/jwks"             // after PathRecords + DID: the currently valid signing keys, as a JWK Set
-	SuffixPrivate     = "/private"          // after PathRecords + DID: accepts a registry.Ask, and returns all strands
+	SuffixOperations  = "/operations"       // a record's history
+	SuffixJWKS        = "/jwks"             // a record's currently valid signing keys, as a JWK Set
+	SuffixPrivate     = "/private"          // all of a record's strands; the request is a registry.Ask
 	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
-	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
+	SuffixBundle      = "/bundle"           // the proof of a record or a subject
 	PathZone          = "/zone/"            // + the name of a file of the root zone
 	PathCheckpoint    = "/checkpoint"
-	PathTiles         = "/tile/" // + level and index, as C2SP tlog-tiles says
+	PathTiles         = "/tile/" // a level and an index follow, as in C2SP tlog-tiles
 	PathResolve       = "/v1/resolve"
 	PathBundles       = "/v1/bundles"
 	PathBatch         = "/v1/operations/batch"
@@ -95,25 +95,27 @@ const StalenessUnknown = "unknown"
 const (
 	ParamConsistency = "consistency" // bounded (default), linearizable or stale
 	ParamMinIndex    = "min_index"   // a Cursor: wait until this node has applied that index
-	ParamAfter       = "after"       // resume after this Cursor (events), seq (history), "next" value (organisations) or Changes.Cursor
-	ParamLimit       = "limit"
-	ParamFollow      = "follow"      // for events: true (default) or false
-	ParamWait        = "wait"        // for a resolver's changes: true (default) or false
-	ParamSeals       = "seals"       // for events: true or false (default)
-	ParamSealed      = "sealed"      // for writes and bundles: true waits until the write is published
-	ParamFrom        = "from"        // for bundles: proof.Query.From
-	ParamPolicyFrom  = "policy_from" // for bundles: proof.Query.PolicyFrom
-	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
-	ParamEpoch       = "epoch"       // for tiles: the timeline number, so that caches do not mix logs across a restore
-	ParamPending     = "pending"     // for tiles: true includes unpublished entries that a seal covers
-	ParamHint        = "hint"        // for a resolver: the country that the client expects to host the passport
-	ParamAccredited  = "accredited"  // for a JWK Set: a role in which the organisation must be active
-	ParamRole        = "role"
-	ParamName        = "name"
-	ParamDomain      = "domain"
-	ParamLEI         = "lei"
-	ParamOrder       = "order"
-	ParamStatus      = "status"
+	// ParamAfter says where to resume. Its value is a Cursor for events, a seq for a history, the "next" value for organisations,
+	// and Changes.Cursor for a resolver's changes.
+	ParamAfter      = "after"
+	ParamLimit      = "limit"
+	ParamFollow     = "follow"      // for events: true (default) or false
+	ParamWait       = "wait"        // for a resolver's changes: true (default) or false
+	ParamSeals      = "seals"       // for events: true or false (default)
+	ParamSealed     = "sealed"      // for writes and bundles: true waits until the write is published
+	ParamFrom       = "from"        // for bundles: proof.Query.From
+	ParamPolicyFrom = "policy_from" // for bundles: proof.Query.PolicyFrom
+	ParamVersion    = "versionId"   // for bundles: proof.Query.Version
+	ParamEpoch      = "epoch"       // for tiles: the timeline number, so that caches do not mix logs across a restore
+	ParamPending    = "pending"     // for tiles: true includes unpublished entries that a seal covers
+	ParamHint       = "hint"        // for a resolver: the country that the client expects to host the passport
+	ParamAccredited = "accredited"  // for a JWK Set: a role in which the organisation must be active
+	ParamRole       = "role"
+	ParamName       = "name"
+	ParamDomain     = "domain"
+	ParamLEI        = "lei"
+	ParamOrder      = "order"
+	ParamStatus     = "status"
 )
 
 // Consistency says how fresh the response to a read must be.
@@ -195,7 +197,7 @@ type OrganisationQuery struct {
 	Domain string
 	LEI    string
 	Status registry.OrgStatus
-	ByName bool   // sort by name, unless Domain or LEI is set
+	ByName bool   // sort by name; ignored if Domain or LEI is set
 	After  string // OrganisationPage.Next of the previous page
 	Limit  int    // 0: DefaultPage
 }

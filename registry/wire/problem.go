@@ -103,7 +103,7 @@ type Problem struct {
 	Status     int              `json:"status"`
 	Detail     string           `json:"detail,omitzero"`
 	Cause      string           `json:"cause,omitzero"`    // see registry.Error.CauseCode; absent if the kind is "internal"
-	Instance   string           `json:"instance,omitzero"` // urn:request: + the request's ID
+	Instance   string           `json:"instance,omitzero"` // "urn:request:" followed by the request's ID
 	Head       registry.OpID    `json:"head,omitzero"`
 	Country    registry.Country `json:"country,omitzero"`
 	Endpoints  []string         `json:"endpoints,omitempty"` // Country's endpoints, if the node follows a root zone

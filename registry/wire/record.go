@@ -14,17 +14,17 @@ type Record struct {
 	Kind     registry.RecordKind `json:"kind"`
 	Status   registry.Status     `json:"status"`
 	To       registry.Country    `json:"to,omitzero"` // where a passport has moved, or is about to move
-	Head     registry.OpID       `json:"head"`        // the newest operation, which is the prev of the next one
+	Head     registry.OpID       `json:"head"`        // the newest operation; the next operation must name it as "prev"
 	Seq      uint64              `json:"seq"`         // the head's seq
 	Created  Time                `json:"created"`
 	Updated  Time                `json:"updated"`          // registry time of the head
 	FinalAt  Time                `json:"finalAt,omitzero"` // a stronger key can undo the head until this time
 	Position uint64              `json:"position"`         // log position of the record's last change
 	Record   jsontext.Value      `json:"record,omitzero"`  // as signed
-	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
+	Strands  []Strand            `json:"strands,omitzero"` // a passport's public strands
 
 	Organisation *AccreditationStatus `json:"organisation,omitzero"` // organisations only
-	Proof        *Proof               `json:"proof,omitzero"`        // sent only by a resolver, which omits Position
+	Proof        *Proof               `json:"proof,omitzero"`        // only a resolver sends Proof, and a resolver omits Position
 
 	// AccreditedUses are the uses in Record that the accreditation covers. It is empty unless the organisation is active.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
@@ -62,9 +62,11 @@ type Strand struct {
 	Visibility registry.Visibility `json:"visibility"`
 	Class      []string            `json:"class,omitempty"`
 	Tags       []string            `json:"tags,omitempty"`
-	Accepted   bool                `json:"accepted"` // whether the provider's latest statement is an acceptance; false if it has made none
-	Endpoint   Endpoints           `json:"endpoints,omitempty"`
-	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
+	// Accepted reports whether the provider's latest statement is an acceptance. It is false if the provider has made no
+	// statement.
+	Accepted bool              `json:"accepted"`
+	Endpoint Endpoints         `json:"endpoints,omitempty"`
+	Withheld registry.Withheld `json:"withheld,omitzero"` // why there is no endpoint
 
 	Disclosure string `json:"disclosure,omitzero"` // only in the response to the holder's own request (SuffixPrivate)
 }
@@ -134,7 +136,7 @@ type HistoryEntry struct {
 
 // ResolveLine is one line of the response to POST /v1/resolve. The lines are in request order.
 type ResolveLine struct {
-	ID      string   `json:"id"` // as in the request; an invalid one may be cut short
+	ID      string   `json:"id"` // the requested identifier, which may be truncated if it is invalid
 	Status  int      `json:"status"`
 	Record  *Record  `json:"record,omitzero"`  // if Status is 200
 	Problem *Problem `json:"problem,omitzero"` // if Status is not 200
@@ -208,9 +210,10 @@ type Registry struct {
 // Timeline is a continuous history of a registry's log. A new timeline starts after a restore, or after a recovery that may have
 // lost entries.
 type Timeline struct {
-	Epoch    uint64 `json:"number"`   // the timeline number, as in Cursor
-	Name     string `json:"name"`     // random, 32 hexadecimal digits
-	Position uint64 `json:"position"` // its first position; earlier entries are shared with the previous timeline
+	Epoch uint64 `json:"number"` // the timeline number, as in Cursor
+	Name  string `json:"name"`   // random, 32 hexadecimal digits
+	// Position is where the timeline begins. Earlier entries are shared with the previous timeline.
+	Position uint64 `json:"position"`
 }
 
 // Limits are the limits of the HTTP interface. Sizes are in bytes.

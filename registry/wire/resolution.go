@@ -33,7 +33,7 @@ type DocumentMetadata struct {
 	NextUpdate    string        `json:"nextUpdate,omitzero"`
 	Undone        bool          `json:"undone,omitzero"`  // extension: a recovery undid this version
 	FinalAt       string        `json:"finalAt,omitzero"` // extension: the head can be undone until this time
-	Proved        *Proof        `json:"proved,omitzero"`  // extension: only from a resolver
+	Proved        *Proof        `json:"proved,omitzero"`  // extension: only a resolver sends this field
 
 	// Incomplete is an extension. It says that the document lacks a service, because there is no proof from the provider's
 	// country. A registry sets it to registry.ProviderForeign. A resolver can send that value, CountryUnreachable,

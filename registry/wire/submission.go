@@ -18,8 +18,8 @@ const (
 // These paths accept an arrival statement with a bundle attached (proof.Attach), as TypeJSON. A foreign provider sends its
 // statements to PathAcceptances in the same form.
 const (
-	PathArrivals   = "/v1/arrivals"   // at the destination registry, with the source registry's bundle
-	PathDepartures = "/v1/departures" // at the source registry, with the destination registry's bundle
+	PathArrivals   = "/v1/arrivals"   // the destination registry serves this path, and needs the source's bundle
+	PathDepartures = "/v1/departures" // the source registry serves this path, and needs the destination's bundle
 )
 
 // PathApprovals accepts an Approval, as TypeJSON of at most MaxApproval bytes.

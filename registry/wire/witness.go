@@ -29,7 +29,7 @@ func OriginHash(logOrigin string) string { return fmt.Sprintf("%x", sha256.Sum25
 // AddCheckpoint asks a witness for a cosignature.
 type AddCheckpoint struct {
 	Old              int64         // the size that the witness last cosigned; 0 for none
-	ConsistencyProof []merkle.Hash // from size Old to the checkpoint
+	ConsistencyProof []merkle.Hash // proves that the checkpoint extends the log of size Old
 	Checkpoint       string        // signed note
 }
 
