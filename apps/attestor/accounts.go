@@ -41,7 +41,7 @@ func OpenAccounts(path string) (*Accounts, error) {
 		if err != nil {
 			return err
 		}
-		version, _ := strconv.Atoi(string(meta.Get(formatKey))) // 0 in a new file
+		version, _ := strconv.Atoi(string(meta.Get(formatKey))) // the version is 0 in a new file
 		if err := formatversion.Check(path, version, format); err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func OpenAccounts(path string) (*Accounts, error) {
 		return meta.Put(formatKey, []byte(strconv.Itoa(format)))
 	})
 	if err != nil {
-		_ = db.Close() // the first error is more useful
+		_ = db.Close() // err is more useful than an error from Close
 		return nil, err
 	}
 	return &Accounts{db}, nil

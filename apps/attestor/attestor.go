@@ -53,7 +53,7 @@ type Attestor struct {
 	mux     *http.ServeMux
 	cookies cipher.AEAD
 	codes   codes
-	noInfo  sync.Once // ensures that a failing userinfo endpoint is logged only once
+	noInfo  sync.Once // ensures that a userinfo failure is logged only once
 	state   atomic.Pointer[state]
 }
 

@@ -309,7 +309,8 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	s.SetLookupFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.ReasonAccountAlreadyLinked)
 	s.SetLookupFault(s.alice.ID, nil)
-	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that Deactivate signs with
+	// The new key outranks the key that Deactivate signs with.
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey())
 	s.alice.Update()
 	s.alice.Deactivate()
 	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)
@@ -338,7 +339,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	expect(second, attest.ReasonAccountAlreadyLinked)
 	s.advanceClock(25 * time.Hour)
 	expect(second, nil)
-	second.Deactivate() // signed by the strongest rotation key, so it is final immediately
+	second.Deactivate() // the strongest rotation key signs, so the deactivation is final immediately
 	expect(third, nil)
 }
 

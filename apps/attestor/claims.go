@@ -82,7 +82,8 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		if theirs[name] != nil { // otherFlag describes the provider's own claim of this name
+		// If the identity provider has its own claim with this name, otherFlag describes that claim and does not apply here.
+		if theirs[name] != nil {
 			otherFlag = nil
 		}
 

@@ -58,10 +58,11 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
-		audience = l.Issuer // providers must accept this audience (RFC 9126, section 2), and FAPI 2.0 allows no other
+		// Identity providers must accept the issuer as the audience (RFC 9126, section 2). FAPI 2.0 allows no other audience.
+		audience = l.Issuer
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
-		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // only strings and numbers, so it cannot fail
+		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // Marshal cannot fail on strings and numbers
 
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: l.algorithm(), Key: l.Key},
 		new(jose.SignerOptions).WithHeader("kid", l.publicKey().KeyID))

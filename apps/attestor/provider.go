@@ -28,10 +28,13 @@ type IdentityProvider struct {
 	Scopes          []string `flag:"oidc-scope" help:"scopes to request besides openid (default: profile, phone or address, depending on the kind)"`
 	Levels          []string `flag:"oidc-acr" help:"require one of these acr values (default: accept any login)"`
 
-	Client        *http.Client      // must have a timeout
-	CurrentSecret func() string     // returns the client secret, which can change; may be nil
-	Key           crypto.Signer     // for private_key_jwt, in place of a secret: RSA, P-256 or Ed25519
-	Names         map[string]string // maps standard claim names to the identity provider's, where they differ
+	Client *http.Client // must have a timeout
+	// CurrentSecret returns the client secret, which can change over time. The function may be nil.
+	CurrentSecret func() string
+	// Key is an RSA, P-256 or Ed25519 key for private_key_jwt authentication. It is used instead of a client secret.
+	Key crypto.Signer
+	// Names maps a standard claim name to the identity provider's name for that claim, if the two differ.
+	Names map[string]string
 }
 
 func (p IdentityProvider) secret() string {
@@ -123,8 +126,8 @@ type person struct {
 	account string
 	claims  map[string]any // keyed by the attestor's claim names
 
-	unflagged []string // the claims that were left out for lack of NAME_verified
-	noInfo    error    // the userinfo error, if the claims come from the ID token alone
+	unflagged []string // the claims that were omitted because they have no NAME_verified flag
+	noInfo    error    // the userinfo endpoint's error. If set, all claims come from the ID token.
 }
 
 // finish verifies the identity provider's response. The error is a *refusal if the holder caused it and should see it.

@@ -23,7 +23,7 @@ import (
 
 const (
 	codeLife = 5 * time.Minute
-	maxCodes = 20_000 // unredeemed codes; each account has at most one
+	maxCodes = 20_000 // limit on unredeemed codes (an account has at most one)
 )
 
 // issued is a finished login whose code the wallet has not yet redeemed.
@@ -32,7 +32,7 @@ type issued struct {
 	account string
 	claims  map[string]any
 	until   time.Time
-	taken   bool // a token request is redeeming the code
+	taken   bool // true while a token request is redeeming the code
 }
 
 // codes holds the authorization codes and the used assertions, so that neither can be used twice. They are only in memory, so a

@@ -25,11 +25,12 @@ import (
 
 // Config holds a Coalition's settings. All fields are required.
 type Config struct {
-	Signer    grant.Signer
-	Company   *company.Company // must use Signer
-	Resolver  *resolver.Resolver
-	Rows      storage.Rows
-	Marker    string // path of the marker file, which lists the published periods. A restore leaves it alone.
+	Signer   grant.Signer
+	Company  *company.Company // must use Signer
+	Resolver *resolver.Resolver
+	Rows     storage.Rows
+	// Marker is the path of the file that lists the published periods. A restore does not change this file.
+	Marker    string
 	Questions *compare.Questions
 
 	// Listing is the offer. The coalition overwrites its ID, title, actions, terms and redirect URI.
@@ -58,10 +59,11 @@ type Coalition struct {
 	table     atomic.Pointer[release] // the newest stored table, or nil
 	marker    atomic.Pointer[markerFile]
 
-	work     chan struct{} // a lock held during a poll or a count; it guards the next three fields
-	trying   string        // the period that PollAndPublish last tried to publish
-	tryingAt time.Time     // when PollAndPublish first tried that period
-	unread   []reading     // a sample of the members whose answers the last count could not read
+	// work is a lock that guards the next three fields. It is held during a poll or a count.
+	work     chan struct{}
+	trying   string    // the period that PollAndPublish last tried to publish
+	tryingAt time.Time // when PollAndPublish first tried that period
+	unread   []reading // a sample of the members whose answers the last count could not read
 
 	mu     sync.Mutex
 	status Status

@@ -41,7 +41,7 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 
 		other := s.world.NewPassport()
 		terms := s.storeAnswer(other, s.vault, "answer", answer(0, 0))
-		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // the hash of other questions
+		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // not the hash of the coalition's questions
 		other.GiveGrant(s.vault, terms)
 
 		deactivated, _ := s.addMember(s.vault, answer(0, 0))
@@ -282,7 +282,8 @@ func TestPeriodIsNeverPublishedTwice(t *testing.T) {
 // crashingRows simulates a crash just before or just after a commit. All later updates fail.
 type crashingRows struct {
 	storage.Rows
-	left    *int   // crash points to skip before crashing; each commit has two
+	// left is the number of crash points to pass before crashing. Each commit has two crash points.
+	left    *int
 	observe func() // called at each crash point
 	ended   bool
 }

@@ -30,7 +30,7 @@ const (
 	BadAnswer      GrantOutcome = "bad-answer"  // the answer is missing, malformed or out of range
 	WrongTerms     GrantOutcome = "wrong-terms" // the grant is not for the current offer, or lacks the required identity link
 	ReadRefused    GrantOutcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
-	GrantEnded     GrantOutcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
+	GrantEnded     GrantOutcome = "ended"       // the grant was revoked or has expired, or its successor is counted separately
 	Unreadable     GrantOutcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
 )
 
@@ -49,7 +49,8 @@ const (
 
 // reading is the result of reading one member's answer.
 type reading struct {
-	from, at member // "from" is the stored grant; "at" is its last successor, or the same grant if it has none
+	// The from field is the stored grant. The at field is that grant's last successor, or equals from if there is no successor.
+	from, at member
 	outcome  GrantOutcome
 	passport registry.ID
 	iat      int64
@@ -90,7 +91,8 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	err := scan(ctx, c.store, member{provider: provider}.key(), func(name string, learned int64) {
 		m := member{provider, grant.Name(name)}
 		r := reading{from: m, at: m}
-		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // older than any grant's lifetime, so no need to ask the gate
+		// A grant that is older than the maximum lifetime has ended, so the gate need not be asked.
+		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 {
 			r.outcome = GrantEnded
 		}
 		all = append(all, r)
@@ -228,7 +230,8 @@ func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 			added[r.at.provider] = append(added[r.at.provider], change{member: r.at, live: true, swap: r.at.provider == r.from.provider})
 		}
 	}
-	if err := c.applyAll(ctx, added); err != nil { // add first, so that a crash loses no member
+	// Add the successors before removing the old grants, so that a crash loses no member.
+	if err := c.applyAll(ctx, added); err != nil {
 		return err
 	}
 

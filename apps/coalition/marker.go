@@ -15,10 +15,11 @@ import (
 // markerFile records which periods may already have a published table. It is never restored from a backup, so it survives a
 // rollback of the store. A table is served only after its period is recorded in the file.
 type markerFile struct {
-	V      int       `json:"v"`
-	Since  time.Time `json:"since"`           // when the file was created; earlier tables are not in the file
+	V int `json:"v"`
+	// Since is when the file was created. The file does not record tables that were published earlier.
+	Since  time.Time `json:"since"`
 	Period string    `json:"period,omitzero"` // the last published period
-	End    time.Time `json:"end,omitzero"`    // the end of that period
+	End    time.Time `json:"end,omitzero"`    // the end of the last published period
 }
 
 // openMarker reads the marker file, or creates it.

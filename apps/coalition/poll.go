@@ -16,14 +16,16 @@ import (
 
 const (
 	gatesAtOnce   = 8
-	receiptsBatch = 2000            // receipts per commit
-	pollTimeout   = 2 * time.Minute // the time limit per gate; the next poll resumes where this one stopped
-	batchTimeout  = 20 * time.Second
+	receiptsBatch = 2000 // receipts per commit
+	// pollTimeout is the time limit for polling one gate. After a timeout, the next poll resumes at the same position.
+	pollTimeout  = 2 * time.Minute
+	batchTimeout = 20 * time.Second
 )
 
 type pollResult struct {
-	revoked  map[member]bool
-	away     int           // number of gates not fully polled, including gates with no known members
+	revoked map[member]bool
+	// away is the number of gates that were not polled completely. It includes gates that have no known members.
+	away     int
 	unlisted error         // the error from listing the providers, if the list is incomplete
 	crowded  []registry.ID // gates at which a grant was dropped because of MaxMembers
 }

@@ -166,8 +166,8 @@ func checkComplete(period compare.Period, n pollResult, unread int) error {
 
 // omissions specifies which answers a table may omit.
 type omissions struct {
-	away    bool // answers that cannot be read now
-	crowded bool // all answers at a gate that has more grants than MaxMembers
+	away    bool // a table may omit answers that cannot be read now
+	crowded bool // a table may omit all answers at a gate that has more grants than MaxMembers
 }
 
 // tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, counting
@@ -241,7 +241,8 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollRe
 
 	count.Published = true
 	c.unread = nil
-	c.Log.Info("published", "period", period.Name) // no exact numbers, because logs are shipped elsewhere
+	// Do not log the exact counts, because logs are shipped to other systems.
+	c.Log.Info("published", "period", period.Name)
 	return count, nil
 }
 

@@ -16,10 +16,12 @@ import (
 
 // The store's row keys. Each comment describes the row's value, which is stored as JSON.
 const (
-	keyHead      = "coalition" // a head: the format version, the coalition's ID and the store's creation time
-	keyNewest    = "newest"    // a release: the most recently published table
-	prefixGate   = "gate/"     // + provider ID → gateRow: the gate's receipt cursor and member count
-	prefixMember = "member/"   // + "<provider ID>/<grant ID>" → Unix time at which the grant was first seen
+	keyHead   = "coalition" // type head: the format version, the coalition's ID and the store's creation time
+	keyNewest = "newest"    // type release: the most recently published table
+	// prefixGate is followed by a provider ID. The value is a gateRow, which holds the gate's receipt cursor and member count.
+	prefixGate = "gate/"
+	// prefixMember is followed by "<provider ID>/<grant ID>". The value is the Unix time at which the grant was first seen.
+	prefixMember = "member/"
 
 	format = 1
 )
@@ -39,9 +41,10 @@ type release struct {
 }
 
 type gateRow struct {
-	Cursor  string  `json:"cursor"` // the position of the last receipt read
-	Members int     `json:"members"`
-	Dropped *string `json:"dropped,omitzero"` // where to resume reading, if MaxMembers caused a grant to be dropped
+	Cursor  string `json:"cursor"` // the position of the last receipt read
+	Members int    `json:"members"`
+	// Dropped is the cursor from which to reread the receipts. It is set if a grant was dropped because of MaxMembers.
+	Dropped *string `json:"dropped,omitzero"`
 }
 
 // member identifies a grant that a holder gave to the coalition. The grant is not verified until a count reads it.
@@ -56,8 +59,9 @@ func (m member) key() string { return prefixMember + string(m.provider) + "/" + 
 type change struct {
 	member
 	live  bool
-	after string // if the change comes from a receipt: the cursor before that receipt
-	swap  bool   // the added member replaces one at the same gate, so MaxMembers does not apply
+	after string // the cursor before the receipt that caused this change, if there is such a receipt
+	// swap is true if the added member replaces another member at the same gate. MaxMembers does not apply in that case.
+	swap bool
 }
 
 type store struct{ rows storage.Rows }

@@ -24,9 +24,11 @@ const (
 
 const (
 	keyFormat    = "connector" // a non-empty store cannot be opened without this row
-	keyRestoring = "restoring" // replaces keyFormat while a restore is unfinished
-	leases       = "lease/"    // key prefix; leases belong to running connectors, so backups omit them
-	customerRows = "customer/" // key prefix; one row per customer and application
+	keyRestoring = "restoring" // this row replaces the keyFormat row while a restore is unfinished
+	// leases is the key prefix of the leases. Backups omit these rows, because leases belong to running connectors.
+	leases = "lease/"
+	// customerRows is the key prefix of the customers. Each customer has one row per application.
+	customerRows = "customer/"
 
 	batch = 5000 // rows per transaction during a restore
 )
@@ -136,7 +138,7 @@ func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows) (Ba
 			format = value
 			return prepareRestore(ctx, emptyStore)
 		}
-		if login.RowHoldsLoginKeys(key) { // older backups contain login keys
+		if login.RowHoldsLoginKeys(key) { // skip login keys, which older backups contain
 			return nil
 		}
 		waiting[key] = value

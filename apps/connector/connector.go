@@ -102,7 +102,8 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.RegisterRoutes(c.Public) // not in assemble, because Settings.Check calls assemble and must not log the routes
+	// Register the routes here and not in assemble. Settings.Check also calls assemble, and must not log the routes.
+	c.Login.RegisterRoutes(c.Public)
 	return c, nil
 }
 

@@ -37,10 +37,11 @@ func LoadOrCreateTimeline(ctx context.Context, rows storage.Rows) (lastbackup.Ti
 			if err := t.Lock(keyFormat); err != nil {
 				return err
 			}
-			if _, err := t.Get(keyFormat); err != nil { // the store may have lost its data; leave it empty so that it can be restored
+			// A store without this row may have lost its data. Leave such a store empty, so that it can be restored.
+			if _, err := t.Get(keyFormat); err != nil {
 				return err
 			}
-			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first
+			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector may have created the timeline first
 				return err
 			}
 			return row.begin(t)

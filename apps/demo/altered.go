@@ -18,7 +18,8 @@ import (
 func (s *faultScenes) storeIsAltered(ctx context.Context) error {
 	domain := strings.TrimPrefix(s.sh.vars["site"], "http://")
 	const thief = "thieves.example"
-	forged := thief[len(thief)-len(domain):] // the same length as localhost:PORT, so the rows stay valid
+	// The forged domain has the same length as "localhost:PORT", so that the altered rows stay valid.
+	forged := thief[len(thief)-len(domain):]
 
 	n := s.servers.nodesOf(home)[2]
 	s.sh.vars["node"] = n.url

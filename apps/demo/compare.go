@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	madeUpPeople = "300" // enough that 200 people remain when one age range is excluded
+	madeUpPeople = "300" // chosen so that 200 people remain when one age range is excluded
 	questions    = `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30,40,50,65]},"edges":[0,1000,5000,20000,50000,100000],
 "texts":{"en":{"title":"Savings of made-up people","age":"Age in years","value":"Savings in EUR"},
 "de":{"title":"Erspartes erfundener Personen","age":"Alter in Jahren","value":"Erspartes in EUR"}}}`

@@ -14,7 +14,7 @@ const asCustomer = " --wallet $dir/customer" + inZone
 // customer is a sample holder that a company can use in its own tests. The holder's purchases are in a private strand, and are
 // granted to the shop.
 type customer struct {
-	sh     *shell // has its own variables, so that create can run concurrently with other steps
+	sh     *shell // a shell with separate variables, so that customer.create can run concurrently with other steps
 	orders *orders
 }
 

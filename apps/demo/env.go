@@ -49,7 +49,8 @@ var envVariables = [][2]string{
 	{"shop_p256_key", "$dir/shop-p256.pem"}, {"export WALLET_URL", "$wallet_url"},
 	{"grant_provider", "$grant_provider"}, {"grant_name", "$grant_name"}, {"grant_nonce", "$grant_nonce"},
 	{"vault_pid", "$vault_pid"}, {"vault2_pid", "$vault2_pid"},
-	{"nodes", "$xz"}, // all nodes' URLs; DCANN_REGISTRY holds only one, because programs append paths to it
+	// "nodes" lists the URLs of all nodes. DCANN_REGISTRY holds only one URL, because programs append paths to it.
+	{"nodes", "$xz"},
 }
 
 // writeEnv writes the demo's settings to two files: first FILE.json, and then the shell script FILE.

@@ -56,7 +56,7 @@ func (n *process) start() error {
 	defer log.Close()
 
 	cmd := exec.Command(executable, n.command()...)
-	cmd.Args[0] = "dcann" // regardless of this binary's file name
+	cmd.Args[0] = "dcann" // the process is named "dcann" whatever this binary's file name is
 	cmd.Env = n.env
 	cmd.Stderr = log
 	endWithParent(cmd)

@@ -138,7 +138,8 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 
 		n := s.newFollower(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
-		if len(free) > addressesOfNode { // in a cluster, the name must match the one that Raft reports for the leader
+		// In a cluster, use the node's Raft name, so that the name can be compared with the leader that Raft reports.
+		if len(free) > addressesOfNode {
 			n.name = name
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)

@@ -49,7 +49,9 @@ func newStory(env Env, o Options) (*story, error) {
 		return nil, err
 	}
 	servers := &servers{sh: sh, browser: browser, fleet: &fleet{Env: env}, env: env.Variables}
-	if o.Full { // the long story changes the root zone and moves a passport, so shorten both waits
+	// The long story changes the root zone and moves a passport. Shorten the refresh interval and the recovery window for those
+	// steps.
+	if o.Full {
 		servers.env = append(servers.env, "DCANN_ZONE_REFRESH=1s")
 		servers.policyAbroad = " --recovery-window 2s"
 	}

@@ -15,7 +15,8 @@ func website(www http.Dir, app *url.URL) http.Handler {
 	files := http.FileServer(www)
 
 	proxy := httputil.NewSingleHostReverseProxy(app)
-	proxy.Transport = &http.Transport{DisableKeepAlives: true} // the user may restart the application often
+	// Do not reuse connections, because the user may restart the application often.
+	proxy.Transport = &http.Transport{DisableKeepAlives: true}
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) {
 		message := fmt.Sprintf("The demo's $www has no such file, and your application at %s does not respond.", app)
 		http.Error(w, message, http.StatusNotFound)

@@ -185,7 +185,8 @@ func (s *scene) readers(n int) []reader {
 	s.vault.Config.LimitLoopback = true
 	s.vault.Config.Limits.LookupsPerSecond = 1e-6
 	s.vault.Config.Limits.RequestsPerSecond = -1
-	s.vault.Gate = s.vault.StartAnotherGate() // applies the lookup limit, which prevents a registry query per deposit
+	// The new gate applies the lookup limit, so it does not query the registry for each deposit.
+	s.vault.Gate = s.vault.StartAnotherGate()
 	s.vault.SetHandler(s.vault.Gate)
 	all := make([]reader, n)
 	at := s.vault.Client()

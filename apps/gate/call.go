@@ -168,7 +168,7 @@ func (c *call) drainBeforeError() (unread bool) {
 		}
 	}
 
-	c.w.Header().Set("Connection", "close") // the end of the body may never be read
+	c.w.Header().Set("Connection", "close") // close the connection, because the body may never be read to its end
 	return unread
 }
 

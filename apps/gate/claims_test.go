@@ -287,7 +287,7 @@ func TestFolderOwnerCanBeConfirmedAfterPassportDeactivation(t *testing.T) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.noError(s.erase(s.carol.ID))
 		s.equal("files", s.filesLeft(), 0)
-		s.wantReason(vault.NotFound, s.assign(s.carol, s.folder)) // the erasure has released it
+		s.wantReason(vault.NotFound, s.assign(s.carol, s.folder)) // the erasure has released the folder
 	})
 }
 

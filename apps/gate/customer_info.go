@@ -31,7 +31,7 @@ const MaxFoldersPerInvitation = folders.MaxFoldersPerInvitation
 // Customer is the provider's view of a passport that has, or had, a folder in this vault.
 type Customer struct {
 	Passport registry.ID `json:"passport"`
-	Alias    string      `json:"alias"` // replaces the passport ID in the server log
+	Alias    string      `json:"alias"` // stands for the passport ID in the server log
 	Profile
 	Status string            `json:"status"` // active, left, blocked, removed or erasing
 	Since  time.Time         `json:"since,omitzero"`
@@ -49,7 +49,8 @@ type Customer struct {
 	Bytes        int64 `json:"bytes"`
 	DeletedBytes int64 `json:"deletedBytes"` // in the trash
 
-	Months []Usage `json:"months"` // oldest first; omits months with neither traffic nor data
+	// Months lists the usage per month, oldest first. It omits months that had neither traffic nor data.
+	Months []Usage `json:"months"`
 }
 
 // BillingStatusInMonth returns the customer's status for billing a month, such as 2026-07. If Status is "active" or "left", the
@@ -73,7 +74,7 @@ func (c Customer) BillingStatusInMonth(month string) string {
 // their passport lists none of their folders here, or if their passport is closed.
 type CustomerAbsence struct {
 	From time.Time `json:"from"`
-	To   time.Time `json:"to,omitzero"` // zero while the customer is away
+	To   time.Time `json:"to,omitzero"` // zero if the absence has not ended
 }
 
 // absencesOf returns the periods during which a customer was away. An earlier release did not record when a customer's last

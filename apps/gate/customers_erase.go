@@ -75,7 +75,8 @@ func (cs *Customers) IsVaultQuickToSearch(ctx context.Context) (bool, error) {
 // leaves that search to the background.
 func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
-	if errors.Is(err, grants.ErrUndecided) { // finishing the erase needs a proof of the passport, but deleting the blobs does not
+	// The erasure cannot finish without a proof of the passport's state. The blobs can be deleted without that proof.
+	if errors.Is(err, grants.ErrUndecided) {
 		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunDueJobs(ctx)
 	}
 	if err == nil && !known {

@@ -328,7 +328,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	s.noError(s.read(s.holder()))
 	s.noError(s.read(s.shopSession(live))) // this access already has a receipt, so it needs no write
 	s.equal("revoked grants", must(migrate(early)).Revoked, 1)
-	s.noError(errOf(s.holder().Revoke(ctx, late.Name))) // the old gate still serves
+	s.noError(errOf(s.holder().Revoke(ctx, late.Name))) // the old gate still serves requests
 
 	// Both revocations are in effect on the new store.
 	s.restart(func(c *gate.Config) {

@@ -174,7 +174,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.equal("damaged", s.item("changed").Damaged, false)
 		s.noError(s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
 		s.noError(s.vault.Gate.CheckIntegrity(ctx))
-		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // "changed" is in the trash
+		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // the file "changed" is in the trash
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
 		s.equal("damaged files", int(s.vault.Gate.DamagedFileCount()), 3)
 
@@ -243,7 +243,8 @@ func TestIntegrityCheckAddsChecksumsToLegacyRows(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
-		s.noError(s.vault.Gate.StopBackground(ctx)) // otherwise the background integrity check would race with the one below
+		// Stop the background integrity check, which would race with the check below.
+		s.noError(s.vault.Gate.StopBackground(ctx))
 		g := s.giveGrant(nil)
 		s.noError(s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")
@@ -313,7 +314,8 @@ func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 		s.wantReason(grant.Revoked, s.read(shop))
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 		s.equal("grants", len(must(s.holder().Holder(ctx)).Grants), 2)
-		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // like a bit flip in the key
+		// Deleting the row simulates a bit flip in its key.
+		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) }))
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 
 		// A blocked account stays blocked if CBOR's true (0xf5) turns into false (0xf4).

@@ -30,7 +30,7 @@ type dataHandlers struct {
 	files   *files.Service
 	moves   *folders.MoveService
 
-	upstream bool // the files are at an upstream
+	upstream bool // true if an upstream stores the files
 }
 
 // serve chooses the handler by the request's token and method. The route is the URL's path, relative to the gate's base URL.
@@ -93,7 +93,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		w.begin = writable
 	}
-	w.SetAccessChecks(nil, stillAuthorized) // nil: a holder has no grant that could end
+	w.SetAccessChecks(nil, stillAuthorized) // the first check is nil, because a holder has no grant that could end
 
 	switch method := c.r.Method; {
 	case reading:
@@ -106,7 +106,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
 			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
-		return w.result(h.backend.Write(w, c.r, at, nil)) // a write without a body deletes
+		return w.result(h.backend.Write(w, c.r, at, nil)) // a write without a body deletes the file
 	case who.Account.Blocked:
 		return rows.ErrCustomerBlocked
 	}
@@ -210,7 +210,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	ctx := c.r.Context()
 	action := grant.Append
 	if c.r.Method != http.MethodPost {
-		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
+		action = grant.Action(c.r.Method) // no grant allows this action, so Authorize refuses it
 	}
 	a, err := h.access.Authorize(ctx, name, key, action, grants.NewGrantPathMatcher(route))
 	if err != nil {

@@ -21,7 +21,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	var rollBack func(bool)
 	for name, c := range map[string]struct {
 		february, april func(*journalScene) // what happens in that month
-		bills           string              // the wanted status in each month
+		bills           string              // the expected status in each month
 	}{
 		"deletes her last place": {february: deleteFolder, april: nil, bills: leaves},
 		"moves without telling the gate": {

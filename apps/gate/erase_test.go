@@ -108,7 +108,8 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
 		s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
-		s.AdvanceClock(2 * time.Hour) // after the fault is set, so that background work cannot refresh Alice's record
+		// Advance the clock only after setting the fault, so that background work cannot refresh Alice's record.
+		s.AdvanceClock(2 * time.Hour)
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
 		s.World.SetLookupFault(s.alice.ID, nil)

@@ -194,7 +194,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 		}
 	}
 
-	batch := 10_000 / (filesEach + 4) // customers per transaction: each has 4 rows besides its files
+	batch := 10_000 / (filesEach + 4) // customers per transaction. Each customer has 4 rows besides the files.
 	for first := 0; first < n; first += batch {
 		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
 			for i := first; i < min(first+batch, n); i++ {

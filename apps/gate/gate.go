@@ -125,7 +125,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 	if g.consent, err = readConsent(ctx, g.store, c); err != nil {
 		return rows.Identity{}, err
 	}
-	if err := g.checkLoss(ctx, lostJournal); err != nil { // before a new journal is created
+	if err := g.checkLoss(ctx, lostJournal); err != nil { // this check must run before a new journal is created
 		return rows.Identity{}, err
 	}
 	j, err := journal.Open(c.Revocations, c.Log)

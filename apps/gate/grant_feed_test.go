@@ -90,7 +90,7 @@ func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 			s.equal("has FeatureNotices", s.vault.Client().Has(vault.FeatureNotices), !off)
 			noticed := func(want bool) {
 				t.Helper()
-				time.Sleep(time.Second) // longer than the gap between two notices
+				time.Sleep(time.Second) // wait longer than the gap between two notices
 				synctest.Wait()
 				s.equal("notice was sent", posts.Swap(0) > 0, want && !off)
 			}

@@ -35,7 +35,8 @@ func TestGrantAllowsReadsUntilRevoked(t *testing.T) {
 		s.equal("grant", token.Grant, g.Text())
 		s.equal("location", token.Details[0].Locations[0], s.vault.URL+s.path+"/")
 		s.wantReason(vault.NotFound, errOf(s.get(shop, "none.txt")))
-		s.equal("receipts", s.events(s.holder()), "granted") // a token or a failed read leaves no receipt
+		// Neither issuing a token nor a failed read leaves a receipt.
+		s.equal("receipts", s.events(s.holder()), "granted")
 
 		s.noError(s.read(shop))
 		s.noError(s.read(shop))
@@ -86,7 +87,7 @@ func TestFrequencyLimitUsesSlidingWindow(t *testing.T) {
 		s.wantReason(grant.TooFrequent, err)
 
 		refusal, _ := errors.AsType[*grant.Error](err)
-		want := 19*day - 50*time.Minute // until the first access leaves the window
+		want := 19*day - 50*time.Minute // the time until the first access leaves the window
 		if (refusal.RetryAfter - want).Abs() > 5*time.Minute {
 			t.Fatalf("RetryAfter = %s, want about %s", refusal.RetryAfter, want)
 		}
@@ -168,7 +169,8 @@ func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 			answer, _ := s.send(nil, "GET", route+"/a.txt", "")
 			return answer.StatusCode
 		}
-		s.equal("status before the grant", status(public.Strand.Path), 401) // without a grant, only the strand's address is public
+		// The strand's address is public, but its files need a grant.
+		s.equal("status before the grant", status(public.Strand.Path), 401)
 
 		g := s.alice.GiveGrant(s.vault, open(public.Strand.Path))
 		answer, body := s.send(nil, "GET", public.Strand.Path+"/a.txt", "")
@@ -308,7 +310,7 @@ func TestRevocationAbortsRunningTransfers(t *testing.T) {
 		shop := s.shopSession(g)
 		go func() { appended <- errOf(shop.Append(ctx, s.path, vault.Upload{Body: content, Size: -1})) }()
 		must(sender.Write([]byte("the beginning")))
-		synctest.Wait() // until the gate is reading the upload
+		synctest.Wait() // wait until the gate is reading the upload
 
 		// Revoke at another gate on the same store.
 		s.vault.SetHandler(s.vault.StartAnotherGate())

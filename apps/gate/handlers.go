@@ -211,7 +211,8 @@ func (h *handlers) removeCopied(c *call, id string) error {
 		return err
 	}
 
-	const maxBody = vault.MaxCopied * 8 << 10 // a name has up to 1,024 bytes, and JSON may escape each byte as six
+	// A name has up to 1,024 bytes, and JSON may need six bytes to escape each of them.
+	const maxBody = vault.MaxCopied * 8 << 10
 	body, err := c.body(wire.TypeJSON, maxBody)
 	if err != nil {
 		return err

@@ -145,7 +145,7 @@ func TestFormerGateURLStopsWorkingAfterGracePeriod(t *testing.T) {
 				s := newMovingVault(t, oldURL)
 				s.list(newURL, oldURL)
 				s.AdvanceClock(23 * time.Hour)
-				s.list(newURL, otherURL, oldURL) // does not restart the old URL's one-day grace period
+				s.list(newURL, otherURL, oldURL) // this update does not restart the old URL's one-day grace period
 				s.noError(s.readAt(oldURL))
 
 				end(s)
@@ -196,7 +196,7 @@ func TestGateLogsChangeOfProviderURLOrStatus(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(file, nil)) })
 		expectOnce := func(want string) {
 			t.Helper()
-			time.Sleep(2 * time.Minute) // virtual time, until the gate's cached record expires
+			time.Sleep(2 * time.Minute) // wait in virtual time until the gate's cached record expires
 			if log := string(must(os.ReadFile(path))); strings.Count(log, want) != 1 {
 				t.Errorf("got the log\n%s\nwant one line with %s", log, want)
 			}
@@ -218,7 +218,8 @@ func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
 			t.Helper()
 			s.AdvanceClock(after)
 			s.ExpireCaches()
-			time.Sleep(10 * time.Second) // virtual time: the gate checks its provider's record every 5 s
+			// This sleep is in virtual time. The gate checks its provider's record every 5 s.
+			time.Sleep(10 * time.Second)
 			s.wantWarning(s.vault.Gate, "rotation keys have changed", want)
 		}
 

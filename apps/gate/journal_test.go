@@ -257,7 +257,7 @@ func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 
 			s.AdvanceClock(gate.KeepDeleted - time.Hour)
 			s.start("a")
-			s.AdvanceClock(2 * time.Hour) // replaying a deletion resets the file's four days in the trash
+			s.AdvanceClock(2 * time.Hour) // replaying a deletion restarts the file's four-day period in the trash
 			check()
 		}
 	})

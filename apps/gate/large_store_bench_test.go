@@ -158,7 +158,7 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 	original := ""
 	s.noError(s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
 		path := filepath.Join(root, name[:1], name)
-		if os.Link(original, path) != nil { // no original exists yet, or it has too many links
+		if os.Link(original, path) != nil { // no original exists yet, or the original has too many hard links
 			original = path
 			s.noError(os.WriteFile(path, nil, 0o600))
 		}

@@ -70,7 +70,7 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 func TestJournalIsNotReplayedAgainAfterRestore(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		copyOf func(journal string) string // returns the journal that the restore is given
+		copyOf func(journal string) string // returns the journal to pass to the restore
 		scans  int64
 	}{
 		"the same journal": {strings.Clone, 0},

@@ -29,7 +29,7 @@ type auditedTransport struct {
 	next    http.RoundTripper
 
 	mu     sync.Mutex
-	last   map[string][]byte // by path: the newest cosigned bundle
+	last   map[string][]byte // the newest cosigned bundle for each path
 	record registry.ID
 	fault  transportFault
 }

@@ -56,7 +56,8 @@ func TestClonedGateDeletesNoFilesUntilPromoted(t *testing.T) {
 		"earlier release": func(s storeScene) gate.Config { return s.withoutOwners(s.withNewJournal(s.dump())) },
 		"copied journal": func(s storeScene) gate.Config {
 			c := s.dump()
-			time.Sleep(21 * time.Second) // until the original has written newer heartbeats to its store and bucket
+			// Wait until the original gate has written newer heartbeats to its store and bucket.
+			time.Sleep(21 * time.Second)
 			return c
 		},
 	} {

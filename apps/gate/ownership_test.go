@@ -143,7 +143,8 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.noError(restored.PromoteRestoredStore(ctx))
 	s.noError(restored.RunMaintenance(ctx))
 	s.wantWarning(restored, "dcann gate promote", false)
-	s.equal("stored files", s.storedFiles(), "late") // an orphan, kept because it may be the holder's only copy
+	// The file is an orphan. The gate keeps it, because it may be the holder's only copy.
+	s.equal("stored files", s.storedFiles(), "late")
 }
 
 // A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.

@@ -105,7 +105,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 		}
 
 		list()
-		s.AdvanceClock(time.Hour) // so the stored proofs are old
+		s.AdvanceClock(time.Hour) // makes the stored proofs old
 		before := lookups()
 		counter.reset()
 		began := time.Now()

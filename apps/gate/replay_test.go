@@ -209,7 +209,7 @@ func TestRollbackPausesGrantsOnlyIfWritesMayBeMissing(t *testing.T) {
 				}
 			}
 
-			if b != nil { // simulate a crash: b cannot record that it stops
+			if b != nil { // simulate a crash, in which gate b cannot record its shutdown
 				s.rows.full.Store(true)
 				s.noError(b.Close())
 				s.rows.full.Store(false)

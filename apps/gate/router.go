@@ -132,7 +132,7 @@ func (rt *router) route(c *call) error {
 		return c.dispatch("places", rt.handlers.redeem, http.MethodPost)
 	case route == vault.PathGrants:
 		return c.dispatch("grants", rt.handlers.deposit, http.MethodPost)
-	case isGrant: // not a DELETE, so this only returns 405 with the allowed method
+	case isGrant: // a DELETE was handled above, so this case only returns 405 with the allowed method
 		return c.dispatch("grants", nil, http.MethodDelete)
 	case route == vault.PathReceipts:
 		return c.dispatch("receipts", rt.handlers.listReceipts, http.MethodGet)

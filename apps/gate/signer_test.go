@@ -46,7 +46,8 @@ func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 		s := newScene(t, module.configure)
 		g := s.giveGrant(nil)
 		shop := s.shopSession(g)
-		s.noError(s.read(shop)) // signs the receipt, so later reads need no signature
+		// This read makes the gate sign the receipt, so later reads need no signature.
+		s.noError(s.read(shop))
 
 		module.down.Store(true)
 		_, err := s.holder().Revoke(s.Context(), g.Name)
@@ -58,7 +59,7 @@ func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 		s.vault.SetHandler(s.vault.StartAnotherGate())
 		s.wantReason(grant.Revoked, s.read(shop))
 
-		time.Sleep(time.Minute) // virtual time, during which the retries to sign the receipt fail
+		time.Sleep(time.Minute) // the retries to sign the receipt fail during this minute of virtual time
 		module.down.Store(false)
 		time.Sleep(time.Minute)
 		s.equal("receipts", s.events(s.holder()), "granted read revoked")

@@ -57,7 +57,8 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if loss != nil {
 		err = g.consent.check(g.now(), []rollback.MissingData{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
-		g.consent.parts = []string{PartFiles} // assume that upstream files were lost: startup checks cannot tell
+		// Assume that the loss concerns the upstream's files, because the startup checks cannot detect such a loss.
+		g.consent.parts = []string{PartFiles}
 	}
 	if err != nil {
 		return err
@@ -75,7 +76,8 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 // filesLocation is the row at rows.KeyFilesAt. In a shared store, it records where the most recently started gate keeps the
 // files.
 type filesLocation struct {
-	Store     string // rows.StoreInfo.StoreID, so that a restore invalidates the row
+	// Store is rows.StoreInfo.StoreID. A restore changes that ID, and so invalidates this row.
+	Store     string
 	Journal   string
 	Directory string // storage.LocalBlobStore.ID; empty for a bucket or an upstream
 }
@@ -309,7 +311,8 @@ func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) er
 	probes := 0
 	return rows.IgnoreStopIteration(rows.EachUndamaged(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
-		if scanned > maxProbes*rows.PageSize { // bound the scan: after an accepted loss, every row may be skipped
+		// Limit the scan. After the operator has accepted a loss, the code below may skip every row.
+		if scanned > maxProbes*rows.PageSize {
 			return rows.ErrStopIteration
 		}
 		inSample := probes < maxProbes/2 || scanned%rows.PageSize == 0

@@ -92,7 +92,8 @@ func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
 	return c
 }
 
-func (s storeScene) stop() { _ = s.vault.Gate.Close() } // it may be closed already
+// stop ignores the error, because the gate may be closed already.
+func (s storeScene) stop() { _ = s.vault.Gate.Close() }
 
 // start replaces the running gate by one with this configuration.
 func (s storeScene) start(c gate.Config) {
@@ -300,7 +301,8 @@ func checkStaleMigrationRefused(s storeScene) {
 	writable, readOnly := s.vault.Config, s.vault.Config
 	readOnly.ReadOnly = true
 	writes := []func(){func() { s.giveGrant(nil) }, func() { s.invite(gate.Profile{}) }}
-	if writable.Blobs != nil { // an upload makes the backup stale only if there is no upstream to keep the file
+	// An upload makes the backup stale only if the gate stores the file itself, without an upstream.
+	if writable.Blobs != nil {
 		writes = append(writes, func() { s.noError(s.put("b", "b")) })
 	}
 

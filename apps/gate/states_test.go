@@ -197,7 +197,8 @@ func TestActionsAreAllowedOnlyInTheRightStates(t *testing.T) {
 				// Enter the state, and try each action.
 				state.enter(s)
 				s.ExpireCaches()
-				if s.Now().Sub(began) > gate.TokenLife { // keep the token from before the state change, unless it has expired
+				// Get a new token only if the token from before the state change has expired.
+				if s.Now().Sub(began) > gate.TokenLife {
 					shop = s.shopSession(g)
 				}
 
@@ -291,7 +292,7 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 		sibling := s.vault.StartAnotherGate()
 		s.vault.SetHandler(sibling)
 
-		for range 4 { // until well after the assertion has expired
+		for range 4 { // repeat until well after the assertion has expired
 			s.noError(sibling.RunMaintenance(t.Context()))
 			s.equal("status of a replay at the second gate", status(), http.StatusUnauthorized)
 			s.AdvanceClock(55 * time.Second)

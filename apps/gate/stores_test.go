@@ -61,7 +61,8 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
 	deleteFolder := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
 	err := deleteFolder()
-	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // no sleep: each try blocks
+	// The loop needs no sleep, because each attempt blocks.
+	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") {
 		s.ExpireCaches()
 		err = deleteFolder()
 	}

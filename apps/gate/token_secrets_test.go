@@ -21,7 +21,7 @@ import (
 
 // storedSecrets holds the secrets that an attacker would learn from a copy of the database.
 type storedSecrets struct {
-	Secret []byte // the permanent token secret of store formats below 3
+	Secret []byte // the permanent token secret that store formats before version 3 used
 	Tokens []struct{ Key []byte }
 }
 

@@ -23,10 +23,13 @@ const smallFile = 16 << 10
 // receipt. Between chunks, transfer rechecks the access (CheckAccessIfDue), and stops if the grant was revoked. It turns every
 // error status into a Go error, so that the router responds in the gate's own error format.
 type transfer struct {
-	*call                                // the request, the real ResponseWriter w, and the status and number of bytes sent so far
-	uploads.TransferMonitor              // decides when the next check is due
-	begin                   func() error // runs before a successful response, for example to store a receipt; may be nil
-	err                     error        // the first failure; nothing is sent after it
+	// The embedded call holds the request and the real ResponseWriter (w). It also records the status and the number of bytes
+	// sent.
+	*call
+	uploads.TransferMonitor // decides when the next check is due
+	// begin, if not nil, runs before a successful response is sent. For example, it stores a receipt.
+	begin func() error
+	err   error // the first failure; nothing is sent after it
 }
 
 func (t *transfer) Header() http.Header { return t.w.Header() }
@@ -89,7 +92,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	rest, limited := r.(*io.LimitedReader)
 	if !limited || rest.N <= smallFile {
-		return io.Copy(struct{ io.Writer }{t}, r) // the wrapper hides ReadFrom, which io.Copy would call again
+		return io.Copy(struct{ io.Writer }{t}, r) // the wrapper hides ReadFrom, so that io.Copy does not call this method again
 	}
 
 	for rest.N > 0 && t.mayWrite() {

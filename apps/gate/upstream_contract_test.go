@@ -31,10 +31,11 @@ type contractServer struct {
 
 	mu      sync.Mutex
 	mistake string
-	delay   time.Duration                          // added to each request
-	refuses func(method, path string) (status int) // optional; returns an error status, or 0 to serve the request
-	files   map[string]string                      // contents by path
-	log     []string                               // method and path of each request received
+	delay   time.Duration // added to each request
+	// refuses, if not nil, returns an error status for a request, or 0 to serve the request.
+	refuses func(method, path string) (status int)
+	files   map[string]string // contents by path
+	log     []string          // method and path of each request received
 }
 
 const (

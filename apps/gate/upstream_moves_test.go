@@ -86,7 +86,7 @@ func TestMoveCannotFinishWhileUncopiedFilesRemain(t *testing.T) {
 
 		s.noError(end(s.holder(), vault.CopiedSome, "a#b"))
 		s.noError(end(s.holder(), vault.CopiedAll))                 // a retry
-		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path)) // how a 0.21.0 wallet retries
+		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path)) // a 0.21.0 wallet retries with this call
 		s.equal("places", len(must(s.holder().Places(ctx))), 0)
 		s.equal("files", server.count("/"), aliceFiles("")-2)
 	})

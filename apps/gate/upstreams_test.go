@@ -124,7 +124,7 @@ func checkFailedUploadKeepsFile(s *scene) {
 			r.Header.Set("Authorization", "Bearer "+token)
 			r.ContentLength = size
 			w := httptest.NewRecorder()
-			s.vault.Gate.ServeHTTP(w, r) // a direct call returns only after the gate's cleanup
+			s.vault.Gate.ServeHTTP(w, r) // unlike an HTTP request, this call returns only after the gate's cleanup
 			s.equal("status of the broken upload of "+name, w.Code, http.StatusBadRequest)
 		}
 

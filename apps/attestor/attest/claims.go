@@ -78,7 +78,7 @@ func derived(name string, known, claims map[string]any, now time.Time) any {
 
 var (
 	lineEnds  = regexp.MustCompile(`\s*[\r\n]\s*`)
-	trunkZero = regexp.MustCompile(`\(0\)`) // as in +49 (0)30 …
+	trunkZero = regexp.MustCompile(`\(0\)`) // matches the "(0)" in "+49 (0)30 …"
 	separator = strings.NewReplacer("-", "", ".", "", "/", "", "(", "", ")", "")
 )
 

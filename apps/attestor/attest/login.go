@@ -85,7 +85,8 @@ func (a *Client) call(ctx context.Context, path string, form url.Values, into an
 		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s is unavailable: status %d",
 			a.origin, answer.StatusCode)
 	}
-	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // after an error, required fields stay empty, and the caller notices
+	// If decoding fails, required fields stay empty. The caller checks those fields.
+	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into)
 	return answer, nil
 }
 
@@ -161,7 +162,8 @@ func (a *Client) LogInWithLocalBrowser(ctx context.Context, signer grant.Signer,
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if !l.owns(r.URL.Query()) { // ignore foreign requests: any web page can redirect the browser here
+		// Ignore requests that do not belong to this login, because any web page can redirect the browser here.
+		if !l.owns(r.URL.Query()) {
 			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
 			return
 		}

@@ -128,7 +128,7 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 		{`"v":1`, `"v":2`},
 		{"ln2", "ln3"},                      // another noise parameter
 		{"2027-Q1", "<b>"},                  // not a period
-		{"[18,", "[17,"},                    // ranges that differ from the questions'
+		{"[18,", "[17,"},                    // the table's ranges differ from those in the questions
 		{"[[[", "[[[0,"},                    // one count too many
 		{"[[[", "[[[9999999999"},            // an absurd count
 		{`"questions":"`, `"questions":"A`}, // a wrong digest of the questions

@@ -12,9 +12,10 @@ type GroupFilter map[string][2]int
 // Distribution is a group's histogram over the ranges of RankedQuestionName. SizeError and CountError are two standard deviations of
 // the noise.
 type Distribution struct {
-	Size       int64   `json:"size"`
-	SizeError  int64   `json:"sizeError"`
-	Counts     []int64 `json:"counts"` // one per range; can be negative, because clamping would bias sums
+	Size      int64 `json:"size"`
+	SizeError int64 `json:"sizeError"`
+	// Counts has one count for each range. A count can be negative, because clamping it to zero would bias sums.
+	Counts     []int64 `json:"counts"`
 	CountError int64   `json:"countError"`
 
 	rows int // number of table cells summed into each count

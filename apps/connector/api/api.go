@@ -28,7 +28,7 @@ const DefaultStallTimeout = time.Minute
 // Config holds the API's dependencies and settings.
 type Config struct {
 	Store *customers.Store
-	Rows  storage.Rows // the storage that Store also uses; holds idempotency keys
+	Rows  storage.Rows // holds the idempotency keys, in the same storage that Store uses
 
 	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike Store, they never accept a
 	// stale proof.
@@ -97,7 +97,7 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
-		if r.Method == http.MethodPost { // every POST uploads to a vault
+		if r.Method == http.MethodPost { // every POST uploads to a vault, which can be slow
 			requestlog.SuppressSlowRequestLog(w)
 		}
 

@@ -46,7 +46,8 @@ func (c *call) progress() {
 	c.renewed = now
 	c.stalled.Reset(c.StallTimeout)
 	connection := http.NewResponseController(c.w)
-	_ = connection.SetReadDeadline(now.Add(2 * c.StallTimeout)) // later than the stall timer, so an error can still be sent
+	// The deadlines expire after the stall timer, so that the handler can still send an error.
+	_ = connection.SetReadDeadline(now.Add(2 * c.StallTimeout))
 	_ = connection.SetWriteDeadline(now.Add(2 * c.StallTimeout))
 }
 
@@ -139,7 +140,8 @@ const retryBudget = 10 * time.Second
 // withRetries calls the given function, and retries it after a rate limit or after a temporary error with a short Retry-After. It
 // does not retry once the response has started.
 func (c *call) withRetries(ctx context.Context, do func() error) error {
-	left := retryBudget // only waiting uses up the budget, because the call itself may be slow
+	// Only the waits between attempts count against the budget, because an attempt itself may be slow.
+	left := retryBudget
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
 		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {

@@ -17,13 +17,15 @@ import (
 // earlier grant that covers the request, even a grant that was given for another application.
 type entitlement struct {
 	*customers.Permission
-	scopes []grant.Ask // each limited to what the grant allows; kept apart so that their actions and shapes do not mix
+	// scopes holds the application's scopes, each limited to what the grant allows. They are not merged, so that one scope's
+	// actions never apply to another scope's shapes.
+	scopes []grant.Ask
 }
 
 func (c *call) entitlementOf(p *customers.Permission) entitlement {
 	r := entitlement{Permission: p}
 	g := p.Content.Permission
-	if p.Offer != "" { // a grant for an offer is exactly what the application asked for
+	if p.Offer != "" { // a grant for an offer allows exactly what the application asked for
 		whole := grant.Ask{Permission: g}
 		for _, kind := range p.Links {
 			whole.Links = append(whole.Links, grant.LinkAsk{Kind: kind})
@@ -46,7 +48,9 @@ func (c *call) entitlementOf(p *customers.Permission) entitlement {
 			s.Shapes = g.Shapes
 		default:
 			s.Shapes = common(s.Shapes, g.Shapes)
-			if len(s.Shapes) == 0 { // an empty list of shapes would mean all files
+			// The scope and the grant have no shape in common. Allow nothing, because an empty list of shapes would mean all
+			// files.
+			if len(s.Shapes) == 0 {
 				s.Actions = nil
 				s.Class = nil
 			}

@@ -42,7 +42,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	revoked := s.newBuyer(s.vault)
 	late := s.newBuyer(other)
 	rogue.Must(revoked.SessionAt(s.vault).Revoke(s.Context(), revoked.grant.Name))
-	var many strings.Builder // more than the export buffers in memory
+	var many strings.Builder // more data than the export keeps in its memory buffer
 	for i := range 600 {
 		many.WriteString(strings.Replace(purchase(fmt.Sprint("m", i), "2020-02"), "{", `{"more":"`+strings.Repeat("x", 900)+`",`, 1))
 	}

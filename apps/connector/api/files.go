@@ -41,7 +41,8 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		var whole grant.Permission // merges the scopes that list no shapes, because a strand's classes may span several scopes
+		// Merge the classes of all scopes that list no shapes, because a strand's classes may span several scopes.
+		var whole grant.Permission
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {
 				whole.Class = union(whole.Class, scope.Class...)

@@ -196,7 +196,7 @@ type answer struct {
 	*http.Response
 	s       *fixture
 	body    string
-	readErr error // set if the body was aborted
+	readErr error // set if the response body was cut off
 }
 
 // send sends a request such as "GET /v1/events". The header arguments alternate between names and values.

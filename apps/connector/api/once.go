@@ -21,13 +21,13 @@ import (
 
 // The row key prefixes. An ID is the SHA-256 of the application, passport and idempotency key, so no row reveals the customer.
 const (
-	rowKeys = "api/key/" // + ID → keyRow as JSON
-	rowAges = "api/age/" // + "<keyRow.Began>/<ID>" → empty; an index for expiry
+	rowKeys = "api/key/" // followed by an ID. The value is a keyRow as JSON.
+	rowAges = "api/age/" // followed by "<keyRow.Began>/<ID>". These empty rows are an index for expiry.
 )
 
 const (
 	keyLife    = 24 * time.Hour
-	appendTime = time.Minute                 // the timeout for all files of an append
+	appendTime = time.Minute                 // the time limit for appending all files of one request
 	leaseTime  = appendTime + 30*time.Second // how long a key stays locked if its connector dies
 )
 

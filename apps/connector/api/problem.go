@@ -36,7 +36,8 @@ var statuses = map[grant.Reason]int{
 	IdempotencyKeyReused: http.StatusUnprocessableEntity,
 	InProgress:           http.StatusConflict,
 	OutcomeUnknown:       http.StatusConflict,
-	vault.Unauthorised:   http.StatusForbidden, // the gate rejected the company's key; a 401 would suggest a wrong application secret
+	// The gate rejected the company's key. Status 401 would wrongly suggest that the application's secret is invalid.
+	vault.Unauthorised: http.StatusForbidden,
 }
 
 // ProblemDetails is an error response (RFC 9457).
@@ -115,7 +116,8 @@ func (c *call) refuse(err error) {
 
 	p := c.problem(err)
 	if p.Status >= http.StatusInternalServerError {
-		requestlog.SuppressFailureLog(c.w) // adds a request ID, which the access log includes
+		// This call also adds a request ID to the response. The access log includes that ID.
+		requestlog.SuppressFailureLog(c.w)
 	}
 	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))

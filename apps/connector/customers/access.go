@@ -126,7 +126,8 @@ func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool,
 		return false, nil
 	}
 	return true, s.db.update(ctx, func(t *tx) {
-		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) }) // the end time is capped at now
+		// If the expiry is in the future, c.end uses the current time instead.
+		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) })
 	})
 }
 
@@ -199,10 +200,13 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
-	for ref, g := range released { // try here first: the GiveUpGrant job lacks the passport ID, so it cannot follow a successor
+	// Try to give up the grants now. The GiveUpGrant job does not know the passport ID, so it cannot follow a grant to its
+	// successor.
+	for ref, g := range released {
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
-			_ = s.JobQueue().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // at worst, the job ends the grant again
+			// If MarkDone fails, the job only ends the grant a second time.
+			_ = s.JobQueue().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime)))
 		}
 	}
 	return nil

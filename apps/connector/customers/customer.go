@@ -15,14 +15,15 @@ import (
 // Application is one of the company's programs that use the connector. It sees only its own customers and events.
 type Application struct {
 	ID           string // must satisfy registry.ValidLabel
-	Secret       string // for the token endpoint and the API
-	SecondSecret string // also accepted, during a rotation; may be empty
+	Secret       string // authenticates the application at the token endpoint and the API
+	SecondSecret string // optional second secret that is also accepted, for use during a rotation
 	RedirectURIs []string
-	Scopes       []string        // the scopes that it may request
-	Require      AuthCodeBinding // the weakest binding that its logins may use
+	Scopes       []string        // the scopes that the application may request
+	Require      AuthCodeBinding // the weakest binding that the application's logins may use
 
-	WebhookURL    string // empty if the application has no webhook
-	WebhookSecret string // "whsec_" and base64; during a rotation, two secrets separated by white space
+	WebhookURL string // empty if the application has no webhook
+	// WebhookSecret is "whsec_" followed by base64. During a rotation, it holds two secrets separated by white space.
+	WebhookSecret string
 }
 
 // AuthCodeBinding is the mechanism that ties an authorization code to its login (RFC 9700, 2.1.1).
@@ -98,18 +99,20 @@ const ReasonEndedByApplication grant.Reason = "given-up"
 
 // Permission tracks a grant across its successors.
 type Permission struct {
-	ID     string          `json:"id"` // stays the same across successors
-	State  PermissionState `json:"state"`
-	Reason grant.Reason    `json:"reason,omitzero"` // why it was suspended or revoked; empty if the holder revoked it
+	ID    string          `json:"id"` // does not change when a successor replaces the grant
+	State PermissionState `json:"state"`
+	// Reason is why the permission was suspended or revoked. It is empty if the holder revoked the permission.
+	Reason grant.Reason `json:"reason,omitzero"`
 
-	Scopes []string `json:"scopes,omitempty"` // the scopes of the logins that used it
+	Scopes []string `json:"scopes,omitempty"` // the scopes of the logins that used this permission
 	Offer  string   `json:"offer,omitzero"`   // the ID of the offer that the grant accepts, if any
 
 	Subscribed bool `json:"subscribed,omitzero"` // the application has subscribed to changes
 
-	Grant   grant.Name       `json:"grant"`
-	Content grant.Content    `json:"content"`         // the grant's content, without Links
-	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of identity link in the grant; Access.Grant has their claims
+	Grant   grant.Name    `json:"grant"`
+	Content grant.Content `json:"content"` // the grant's content, without Links
+	// Links lists the kinds of identity link in the grant. Access.Grant returns the links' claims.
+	Links []grant.LinkKind `json:"links,omitempty"`
 
 	// Text is the signed grant. If a vault has lost the grant, the connector must send this text to learn about a revocation.
 	//
@@ -125,8 +128,9 @@ type Permission struct {
 	// not yet final.
 	Inactive time.Time `json:"inactive,omitzero"`
 
-	Warned  bool      `json:"warned,omitzero"`  // EventExpiring was raised for the current grant
-	Overdue bool      `json:"overdue,omitzero"` // expired by the connector's clock, but not yet confirmed
+	Warned bool `json:"warned,omitzero"` // EventExpiring was raised for the current grant
+	// Overdue is true if the grant has expired by the connector's clock, but the expiry is not yet confirmed.
+	Overdue bool      `json:"overdue,omitzero"`
 	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks a suspended or overdue permission
 }
 

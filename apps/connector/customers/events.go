@@ -30,7 +30,7 @@ const (
 
 // Event reports a change to a customer or a permission. It is a webhook's body, and an entry in the API's event list.
 type Event struct {
-	ID        string    `json:"id"` // IDs increase in byte order, and serve as cursors
+	ID        string    `json:"id"` // also a cursor, because event IDs increase in byte order
 	Type      EventType `json:"type"`
 	Timestamp time.Time `json:"timestamp"`
 	Data      EventData `json:"data"`

@@ -21,26 +21,29 @@ type JobKind string
 const (
 	ApplyDeadlines JobKind = "timer"          // applies a customer's expiry warnings, expiries and retention
 	CheckPassport  JobKind = "check-passport" // compares a customer's sign-in keys with the passport's record
-	CheckCountry   JobKind = "check-country"  // schedules CheckPassport for all customers, after a registry's restore
+	CheckCountry   JobKind = "check-country"  // schedules CheckPassport for all customers after a registry has been restored
 	CheckGrant     JobKind = "check-grant"    // queries the vault about a permission's grant
 	CheckVault     JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
-	ResetVault     JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
-	InspectGrant   JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
-	GiveUpGrant    JobKind = "give-up-grant"  // ends a grant that no permission uses any more
-	EndGrant       JobKind = "end-grant"      // revokes a permission if the successor was revoked and the stored grant no longer works
+	// ResetVault is like CheckVault, but runs after a vault has been restored. The restore may also have changed files.
+	ResetVault   JobKind = "reset-vault"
+	InspectGrant JobKind = "inspect-grant" // fetches an unknown grant, which may be a successor or an answer to an offer
+	GiveUpGrant  JobKind = "give-up-grant" // ends a grant that no permission uses any more
+	// EndGrant runs after a grant's successor was revoked. It revokes the permission if the stored grant no longer works.
+	EndGrant JobKind = "end-grant"
 )
 
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can remain after RemoveCustomer.
 type Job struct {
-	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // the queue: the provider or country that the job queries; see IsScanOrRecheck
+	Kind JobKind `json:"kind"`
+	// Lane names the job's queue after the provider or country that the job queries. See also IsScanOrRecheck.
+	Lane     string      `json:"lane"`
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
 	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject hash, or a scan's position
 	Provider registry.ID `json:"provider,omitzero"` // the grant's provider
 	Tries    int         `json:"tries,omitzero"`    // failed attempts so far
 	Scanned  int         `json:"scanned,omitzero"`  // rows scanned so far
-	Size     uint64      `json:"size,omitzero"`     // the smallest log size that includes the triggering event
+	Size     uint64      `json:"size,omitzero"`     // the smallest log size that includes the event that triggered the job
 
 	// Version increases when an identical job is scheduled. If that happens while the job runs, the job runs again.
 	Version int64 `json:"version"`
@@ -201,7 +204,8 @@ func (q JobQueue) editSubject(ctx context.Context, j Job, fn func(*account)) err
 			for _, c := range p.accounts {
 				fn(c)
 			}
-			if next := p.timer(); j.Kind == ApplyDeadlines && !next.IsZero() { // Options.Retention may have changed meanwhile
+			// Schedule the job again, because Options.Retention may have changed since the job was scheduled.
+			if next := p.timer(); j.Kind == ApplyDeadlines && !next.IsZero() {
 				t.schedule(passportJob(ApplyDeadlines, passport, next))
 			}
 		})
@@ -230,7 +234,7 @@ func (q JobQueue) checkGrant(ctx context.Context, j Job) error {
 		return err
 	}
 
-	if voided, err := q.store.endIfVoided(ctx, held); voided { // needs no vault, so check it first
+	if voided, err := q.store.endIfVoided(ctx, held); voided { // this check comes first, because it needs no vault
 		return err
 	}
 	if held.Overdue {
@@ -290,7 +294,7 @@ func (q JobQueue) endGrant(ctx context.Context, j Job) error {
 }
 
 func (q JobQueue) giveUp(ctx context.Context, ref GrantRef) error {
-	if held, err := q.IsGrantInUse(ctx, ref); held || err != nil { // the holder has since approved the grant again
+	if held, err := q.IsGrantInUse(ctx, ref); held || err != nil { // the holder may have approved the grant again
 		return err
 	}
 	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
@@ -399,7 +403,8 @@ func (q JobQueue) ApplyPassportStatus(ctx context.Context, j Job, status Passpor
 		}
 
 		c.applyPassport(status, proofRequestedAt)
-		if !status.FinalAt.IsZero() { // the registry emits no event when the recovery window ends
+		// Schedule another check, because the registry emits no event when the recovery window ends.
+		if !status.FinalAt.IsZero() {
 			due := status.FinalAt
 			if !due.After(c.t.now) {
 				due = c.t.now.Truncate(time.Minute).Add(time.Minute)

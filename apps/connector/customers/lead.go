@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	leaseTime    = 15 * time.Second       // how long until another connector takes over from a dead one
+	leaseTime    = 15 * time.Second       // the time after which another connector takes over a dead connector's lease
 	pollInterval = 250 * time.Millisecond // how often a shared store is polled for other connectors' writes
 )
 

@@ -200,7 +200,7 @@ func (c *account) signIn(key jws.Multikey) {
 func (c *account) admit(a AddCustomerParams) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
-	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login is new consent
+	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login counts as new consent
 		c.makeRoom()
 		sum := sha256.Sum256([]byte(a.Grant.Name))
 		id = "prm_" + hex.EncodeToString(sum[:12])

@@ -12,7 +12,7 @@ const (
 	// has been down for months can have millions.
 	maxSkipped = 10 * page
 
-	prunePause = 5 * time.Millisecond // between batches, so that logins and webhooks can get the write lock
+	prunePause = 5 * time.Millisecond // the pause between batches lets logins and webhooks get the write lock
 )
 
 // PruneEvents removes the events older than Options.Retention. It skips undelivered events if the application still has a

@@ -42,7 +42,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		// "removed" is the expected total of pruned events after the run.
 		steps := []struct{ delivered, removed int }{
 			{delivered: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
-			{delivered: 0, removed: 1},               // the run resumes, so it finds the last event and not the first
+			{delivered: 0, removed: 1},               // the run resumes where it stopped, so it finds the last event but not the first
 			{delivered: 1, removed: 3},               // the run starts from the beginning again
 		}
 

@@ -24,15 +24,15 @@ const (
 	keyFormat    = "connector"  // formatRow
 	keyLastID    = "last-event" // the timestamp in the newest event's ID
 	customers    = "customer/"  // application/passport: Customer
-	subjects     = "subject/"   // subject: the passport, while it is a customer of any application
-	grants       = "grant/"     // provider/grant ID: the passport, while a live permission uses this grant
+	subjects     = "subject/"   // subject: the passport. The row exists while the passport is any application's customer.
+	grants       = "grant/"     // provider/grant ID: the passport. The row exists while a live permission uses the grant.
 	events       = "event/"     // application/id: Event
 	eventsAbout  = "about/"     // application/passport/id: true
-	outbox       = "outbox/"    // application/id: the passport, until the webhook is delivered
+	outbox       = "outbox/"    // application/id: the passport. The row exists until the webhook is delivered.
 	pruned       = "pruned/"    // application: the ID of the newest event that PruneEvents has removed
 	pruning      = "pruning/"   // application: the event ID after which an unfinished PruneEvents resumes
 	vaults       = "vault/"     // provider: VaultState
-	eventStreams = "feed/"      // country: the cursor in its registry's event stream
+	eventStreams = "feed/"      // country: the cursor in the event stream of that country's registry
 	jobs         = "job/"       // lane/time/kind/subject: Job
 	leases       = "lease/"     // name: lease
 )
@@ -107,7 +107,7 @@ func (d *db) update(ctx context.Context, fn func(*tx)) error {
 		fn(t)
 		return t.Err()
 	})
-	if t != nil && t.woke { // even after an error, because the commit may have succeeded
+	if t != nil && t.woke { // wake the watchers even after an error, because the commit may have succeeded
 		d.commits.raise()
 	}
 	return err

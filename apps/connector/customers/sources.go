@@ -191,7 +191,8 @@ func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	}
 	for _, p := range t.load(o.Holder).live {
 		succeeds := p.Grant == o.Replaces || p.Content.Replaces == o.Replaces && o.Iat >= p.Content.Iat
-		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) { // ignore an old entry that is reread after a newer login
+		// Ignore an entry that is older than the permission. Such an entry can be reread after the holder has logged in again.
+		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) {
 			t.schedule(grantJob(EndGrant, p.ref(), at))
 		}
 	}

@@ -45,7 +45,7 @@ type SkippedCustomer struct {
 	Customer  registry.ID  `json:"customer"`
 	Reason    grant.Reason `json:"reason"`
 	Detail    string       `json:"detail"`
-	Retryable bool         `json:"again"` // a retry may succeed, so the export stays unfinished
+	Retryable bool         `json:"again"` // true if a retry may succeed, which leaves the export unfinished
 }
 
 // Result summarises one run of an export.

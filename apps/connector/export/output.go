@@ -45,7 +45,7 @@ type output struct {
 	customers      int
 	pending        []byte // progress lines not yet written
 	saved          time.Time
-	err            error // after a failed write, no more progress is recorded
+	err            error // the error of a failed write. Once it is set, no more progress is recorded.
 }
 
 func open(c Config) (*output, error) {
@@ -210,7 +210,7 @@ func (s *spool) Write(p []byte) (n int, err error) {
 			if s.file, err = os.CreateTemp(filepath.Dir(s.beside), filepath.Base(s.beside)+".spool*"); err != nil {
 				return 0, err
 			}
-			os.Remove(s.file.Name()) // unlink it now, so that a crash leaves no customer data behind
+			os.Remove(s.file.Name()) // unlink the file now, so that a crash leaves no customer data behind
 		}
 		if _, err := s.memory.WriteTo(s.file); err != nil {
 			return 0, err

@@ -35,7 +35,7 @@ var (
 
 // code is the plaintext of an authorization code.
 type code struct {
-	Login      login        `json:"l"` // State, Language and Expected are cleared
+	Login      login        `json:"l"` // the login, with State, Language and Expected cleared
 	Time       int64        `json:"t"`
 	Passport   registry.ID  `json:"p"`
 	Key        jws.Multikey `json:"k"`          // the sign-in key
@@ -83,7 +83,8 @@ func (p *Provider) burn(r *http.Request, id string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // finish even if the holder closes the page
 	defer cancel()
 	limited := p.burns.Take(p.config.Clients.Identify(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0
-	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // signed responses bypass the limit
+	// A wallet response that a passport has signed bypasses the rate limit.
+	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) {
 		return nil
 	}
 	_, err := p.rows.end(ctx, id, burnt)

@@ -23,7 +23,7 @@ import (
 
 // login is an application's validated authorization request.
 type login struct {
-	ID          string   `json:"i"` // also the nonce of the request to the wallet
+	ID          string   `json:"i"` // also used as the nonce in the request to the wallet
 	Began       int64    `json:"t"`
 	Application string   `json:"a"`
 	RedirectURI string   `json:"r"`
@@ -35,7 +35,7 @@ type login struct {
 	FormPost    bool     `json:"f,omitzero"` // the application wants response_mode=form_post
 	Consent     bool     `json:"k,omitzero"` // the application sent prompt=consent
 
-	Expected registry.ID `json:"e,omitzero"` // from id_token_hint: the only passport that may sign in
+	Expected registry.ID `json:"e,omitzero"` // the only passport that may sign in, taken from id_token_hint
 }
 
 func (l *login) expires() time.Time { return time.Unix(l.Began, 0).Add(loginLife) }

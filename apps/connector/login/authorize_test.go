@@ -247,7 +247,7 @@ func TestIDTokenHintRestrictsLoginToItsSubject(t *testing.T) {
 	answer := func(p gatetest.Passport) reply {
 		b := s.browser()
 		page := b.authorize("prompt", "login", "id_token_hint", hint,
-			"state", "the state"+strings.Repeat("x", 1400), "nonce", strings.Repeat("n", 91)) // the documented limit of 1,500
+			"state", "the state"+strings.Repeat("x", 1400), "nonce", strings.Repeat("n", 91)) // together 1,500 bytes, the documented limit
 		request := rogue.Must(grant.ParseLink(b.chooseWallet(page, walletURL).Header.Get("Location")))
 		return b.send(approvalURL(p, request, nil), nil)
 	}

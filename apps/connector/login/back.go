@@ -28,7 +28,8 @@ func (p *Provider) redirectWithError(w http.ResponseWriter, r *http.Request, l *
 		refusal = &oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)}
 	default:
 		p.refused.Add(1)
-		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // err may identify the holder
+		// Do not log err, because it may identify the holder.
+		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason)
 		refusal = oidc.ErrAccessDenied().WithDescription("%s: %v", reason, err)
 	}
 	return p.redirectToApplication(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})

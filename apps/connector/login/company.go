@@ -20,7 +20,7 @@ type identity struct {
 
 // URL returns the URL of the company's home page.
 func (i identity) URL() string {
-	if strings.HasPrefix(i.Domain, "localhost:") { // only test countries allow this
+	if strings.HasPrefix(i.Domain, "localhost:") { // only test countries allow a localhost domain
 		return "http://" + i.Domain + "/"
 	}
 	return "https://" + i.Domain + "/"

@@ -22,21 +22,24 @@ import (
 
 // Config holds a Provider's settings and dependencies.
 type Config struct {
-	Issuer  string      // a URL on the company's accredited domain; may have a path
+	// Issuer is a URL on the company's accredited domain. The URL may have a path.
+	Issuer  string
 	ID      registry.ID // the company's ID
 	Company *company.Company
 	Store   *customers.Store // also provides the applications and the clock
-	Rows    storage.Rows     // the same rows as Store's
+	Rows    storage.Rows     // the same rows that Store uses
 	Scopes  Scopes
 	Wallets []Wallet // the wallets that the login page suggests
 
 	// Epoch is the ownership epoch that the company's record must have. A sale raises the epoch in the registry, after which the
 	// connector rejects all sign-ins. Default: 1.
 	Epoch    uint64
-	Resolver *resolver.Resolver // the same resolver as Company's
+	Resolver *resolver.Resolver // the same resolver that Company uses
 
 	Clients *limit.ClientIdentifier // default: no proxy is trusted
-	Log     *slog.Logger            // default: discard; zitadel/oidc uses slog's default logger (see NewRateLimitedLogger)
+	// Log defaults to a logger that discards everything. The zitadel/oidc library uses slog's default logger instead (see
+	// NewRateLimitedLogger).
+	Log *slog.Logger
 }
 
 // Wallet is a browser wallet that the login page suggests.

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the encrypted login
+	// cookieLogin is the name prefix of the cookies that each hold one encrypted login. The login's ID follows the prefix.
+	cookieLogin  = "dcann-login-"
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
 	// cookieWorked is present if the last login succeeded. Each login starts by deleting this cookie. If the holder then
@@ -21,7 +22,7 @@ const (
 	// maxCookies limits the total bytes of a browser's login cookies. Browsers drop a cookie above 4 KiB. Proxies reject a Cookie
 	// header above 8 KiB, and the application's cookies share that header.
 	maxCookies = 3500
-	maxLogin   = 3200 // bytes of one encrypted login, which must fit in a response header
+	maxLogin   = 3200 // maximum bytes of one encrypted login. It must fit in a response header.
 
 	// maxHeader is nginx's default limit for response headers, minus room for the lines that are added last.
 	maxHeader   = 4096 - 160

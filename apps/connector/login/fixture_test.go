@@ -51,14 +51,15 @@ const (
 type fixture struct {
 	*testing.T
 	*gatetest.World
-	vault       *gatetest.Vault
-	shop        gatetest.Organisation
-	alice       gatetest.Passport
-	config      login.Config
-	provider    *login.Provider
-	mux         *http.ServeMux
-	began       time.Time
-	clockOffset atomic.Int64 // the connector's clock is s.began plus this offset; only the test moves it
+	vault    *gatetest.Vault
+	shop     gatetest.Organisation
+	alice    gatetest.Passport
+	config   login.Config
+	provider *login.Provider
+	mux      *http.ServeMux
+	began    time.Time
+	// The connector's clock is s.began plus clockOffset. Only the test changes the offset.
+	clockOffset atomic.Int64
 	log         bytes.Buffer
 }
 

@@ -30,7 +30,8 @@ const (
 	// connectors agree on the key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
-	rereadKeys = time.Second // how long keys are cached, since another connector may replace them
+	// rereadKeys is how long the keys are cached. They must be reread, because another connector may replace them.
+	rereadKeys = time.Second
 )
 
 type storedKey struct {

@@ -150,7 +150,8 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 			s = &pageError{http.StatusServiceUnavailable, "notNow", ""}
 		}
 
-		if s.status == http.StatusBadRequest { // other statuses mean a flood or an outage, so skip the registry lookup
+		// Look up the company only for a bad request. Any other status means a flood of requests or an outage.
+		if s.status == http.StatusBadRequest {
 			p.refreshIdentity(r.Context())
 		}
 		_ = p.show(w, s.status, view{Language: languageOf(r), Stop: s.text, Detail: s.detail}) // tests cover the template

@@ -44,7 +44,7 @@ type Provider struct {
 	rows   outcomes
 	jar    cookies
 
-	identity atomic.Pointer[identity] // nil if it is not yet known, or if the company is not accredited
+	identity atomic.Pointer[identity] // nil if the company's identity is not yet known, or if the company is not accredited
 
 	pages, burns *limit.RateLimiter
 	allBurns     *limit.TokenBuckets[struct{}]

@@ -13,8 +13,8 @@ import (
 
 // The row key prefixes.
 const (
-	rowKeys     = "login/key/"     // + period in six digits → storedKey as JSON
-	rowOutcomes = "login/outcome/" // + login ID → outcome
+	rowKeys     = "login/key/"     // followed by the period as six digits. The value is a storedKey as JSON.
+	rowOutcomes = "login/outcome/" // followed by a login ID. The value is an outcome.
 )
 
 // outcome is the state of a login after the wallet has responded.
@@ -22,9 +22,9 @@ type outcome string
 
 const (
 	open     outcome = ""         // there is no row
-	answered outcome = "answered" // its code can be redeemed
-	redeemed outcome = "redeemed" // its access token is valid
-	burnt    outcome = "burnt"    // its code and its access token are invalid
+	answered outcome = "answered" // the login's authorization code can be redeemed
+	redeemed outcome = "redeemed" // the login's access token is valid
+	burnt    outcome = "burnt"    // the login's authorization code and access token are invalid
 )
 
 // newID returns a new login ID. IDs sort by start time, so that expired rows come first in a scan.

@@ -19,7 +19,8 @@ type Scope struct {
 	// ignored; use Months instead.
 	grant.Permission
 
-	Months int // how many months of records before the current month; 0 for all
+	// Months is the number of months before the current one whose records the scope covers. 0 means all months.
+	Months int
 	Life   registry.Days
 	Links  []grant.LinkAsk
 }

@@ -50,7 +50,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 	for pause := time.Duration(0); timeutil.Sleep(ctx, pause); {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
-		if errors.Is(err, registry.Conflict) { // the registry was restored, and its events at these positions have changed
+		if errors.Is(err, registry.Conflict) { // the registry was restored, so the cursor no longer points to the same events
 			err = f.config.Store.FeedStore().UnfollowEventStream(ctx, country)
 		}
 

@@ -73,7 +73,7 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 
 		s.admit("shop", receiptFirst)
 		s.admit("shop", loginFirst) // a second login, on another device
-		s.admit("shop", revoked)    // a login that verified the grant just before its revocation
+		s.admit("shop", revoked)    // this login verified the grant just before the grant was revoked
 		s.drain(s.vault)
 
 		s.expectEvents(receiptFirst, "granted")
@@ -100,7 +100,7 @@ func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 
 		s.stop()
 		h = s.replace(h, third)
-		s.revoke(h) // before the connector has seen the successor
+		s.revoke(h) // revoke the successor before the connector has seen it
 		s.start()
 		s.notify(second.ID)
 		s.expectEvents(h, "granted", "replaced", "revoked")
@@ -159,7 +159,7 @@ func TestGrantIsRevokedWithItsUnseenSuccessor(t *testing.T) {
 		takeDown(dead)
 		s.revoke(s.move(plain, next))
 		s.revoke(s.move(copied, next))
-		s.revoke(s.move(stays, next)) // an abandoned move: the old vault honours the grant
+		s.revoke(s.move(stays, next)) // the move is abandoned, so the old vault still honours the grant
 		moved := s.move(renewed, next)
 		renewal := moved.GiveGrant(next, moved.grant.Successor(s.Now()))
 		rogue.Must(moved.SessionAt(next).Replace(s.Context(), moved.grant.Name, renewal))
@@ -404,7 +404,8 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
 			t.Errorf("the access shows %v, want the phone number", shown[0].Claims)
 		}
-		s.awaitJobs() // the connector follows a country only after verifying a record from it
+		// The connector follows a country's event stream only after it has verified a record from that country.
+		s.awaitJobs()
 
 		// Make jobs fail, so that the log has errors about this customer.
 		s.World.SetLookupFault(h.ID, gatetest.RespondUnavailable)

@@ -38,7 +38,8 @@ type runner struct {
 	counts *counts
 	all    sync.WaitGroup
 	turns  <-chan time.Time // rate limiter: each scan or recheck job consumes one tick
-	busyAt atomic.Int64     // when the hardware security module last rejected a job, in Unix milliseconds
+	// busyAt is when a job last failed because the hardware security module was busy, in Unix milliseconds.
+	busyAt atomic.Int64
 
 	mu      sync.Mutex
 	running map[string]map[string]bool // the running jobs, by lane and job key
@@ -78,7 +79,8 @@ func (r *runner) fill(ctx context.Context, lane string) {
 		r.running[lane][j.Key()] = true
 		r.all.Go(func() {
 			if r.attempt(ctx, j) != nil {
-				timeutil.Sleep(ctx, time.Second) // the store failed, so the job is still due; avoid a busy loop
+				// The store failed, so the job is still due. Sleep to avoid a busy loop.
+				timeutil.Sleep(ctx, time.Second)
 			}
 
 			r.mu.Lock()
@@ -95,7 +97,7 @@ func (r *runner) fill(ctx context.Context, lane string) {
 // attempt runs a job, and stores the outcome. It returns only store and context errors, not the job's own.
 func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	queue := r.config.Store.JobQueue()
-	if waits, err := queue.IsQueued(ctx, j); !waits { // the job has finished since fill read it
+	if waits, err := queue.IsQueued(ctx, j); !waits { // the job may have finished since runner.fill read it
 		return err
 	}
 

@@ -30,7 +30,7 @@ type offers struct {
 	notices   *notices
 	byID      map[string]Offer
 	published *company.Offers
-	path      string // the path of the connector's address
+	path      string // the path part of the connector's URL
 }
 
 func newOffers(c Config, n *notices) (*offers, error) {

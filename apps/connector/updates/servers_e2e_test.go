@@ -136,7 +136,8 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 
 	// Sign in with both devices.
 	shop := company.New(grant.Signer{}, r, company.Options{})
-	ago := time.Minute // backdates the sign-ins, so that the checks they schedule are due immediately
+	// Backdate the sign-ins. Each sign-in schedules a check, which is then due immediately.
+	ago := time.Minute
 	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{
 		Applications: []customers.Application{{ID: "shop"}},
 		Now:          func() time.Time { return time.Now().Add(-ago) },

@@ -114,11 +114,12 @@ func (n *Updater) prune(ctx context.Context) {
 
 // Stats holds the values that the connector exports as metrics. Counters start at zero when the process starts.
 type Stats struct {
-	Notices, NoticesRefused uint64 // notices received, and those rejected with 429 or 503
-	Fetches, FetchFailures  uint64 // grant feed requests, and those that failed
+	// Notices counts the notices received. NoticesRefused counts the notices that were rejected with 429 or 503.
+	Notices, NoticesRefused uint64
+	Fetches, FetchFailures  uint64 // all grant feed requests, and the failed requests among them
 	JobFailures             uint64
 
-	VaultsFailing int // vaults that hold grants, and whose last fetch failed
+	VaultsFailing int // number of vaults that hold grants and could not be read at the last fetch
 	FeedsFailing  int // registries whose event stream is currently failing
 }
 

@@ -26,7 +26,8 @@ type vaults struct {
 	config  Config
 	sources customers.FeedStore
 	counts  *counts
-	readers sync.Map                         // by provider: a channel that signals a pending fetch
+	// readers maps a provider ID to the channel that signals a pending fetch.
+	readers sync.Map
 	empty   *limit.TokenBuckets[registry.ID] // limits fetches that find nothing, so that forged notices cannot flood a vault
 	failing failures
 }
@@ -99,7 +100,7 @@ func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan s
 		var retry <-chan time.Time
 		switch more, err := v.fetch(ctx, provider); {
 		case err == nil && more:
-			timeutil.Sleep(ctx, 10*time.Millisecond) // so that an endless feed cannot monopolize the store
+			timeutil.Sleep(ctx, 10*time.Millisecond) // pause, so that an endless feed cannot monopolize the store
 			continue
 		case err == nil:
 			failed = 0

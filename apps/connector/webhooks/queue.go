@@ -13,12 +13,16 @@ import (
 
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
-	workers    = 32 // first attempts and retries each have this many
-	minRetries = 4  // minimum of concurrent retries; the limit doubles on success and halves on failure
+	// workers is the number of workers for first attempts. Retries have their own workers, of the same number.
+	workers = 32
+	// minRetries is the lowest limit on concurrent retries. The limit doubles after a success and halves after a failure.
+	minRetries = 4
 
-	maxWait    = 5 * time.Minute        // the longest backoff between an event's retries; the shortest is one second
-	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded
-	minOutage  = time.Minute            // how long all attempts must fail to count as an outage
+	// maxWait is the longest backoff between two retries of an event. The shortest backoff is one second.
+	maxWait = 5 * time.Minute
+	// retryPause is how long a worker pauses after a failed retry. The pause avoids flooding an application that is down.
+	retryPause = 250 * time.Millisecond
+	minOutage  = time.Minute // how long all attempts must fail to count as an outage
 )
 
 // queue orders the pending events of one application. Each customer's backlog is always in exactly one state: held by a worker,
@@ -38,10 +42,10 @@ type customerBacklog struct {
 	ids        []string
 	revocation string    // the ID of the last revocation in ids, if any
 	failures   int       // failed attempts for the first event
-	failed     time.Time // when the first event first failed
+	failed     time.Time // when delivery of the first event began to fail
 	timer      *time.Timer
-	deferred   bool          // the timer was set by Retry-After
-	element    *list.Element // the element in a ready list, or nil
+	deferred   bool          // true if the timer's delay came from a Retry-After header
+	element    *list.Element // this backlog's element in a ready list, or nil
 }
 
 // urgent reports whether the backlog contains a revocation.

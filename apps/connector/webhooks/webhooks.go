@@ -34,8 +34,8 @@ const (
 	timeout       = 15 * time.Second // for one delivery
 	secretPrefix  = "whsec_"
 	maxRetryAfter = time.Hour
-	failingAfter  = 5 * time.Minute // how long an event must keep failing to set Stats.Failing
-	minSecret     = 24              // in bytes; the minimum set by Standard Webhooks
+	failingAfter  = 5 * time.Minute // Stats.Failing is set once an event has been failing for this long
+	minSecret     = 24              // the minimum length in bytes, as required by Standard Webhooks
 )
 
 type Config struct {

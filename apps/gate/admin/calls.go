@@ -72,7 +72,8 @@ type Invitation struct {
 	Until time.Time `json:"until"`
 	ID    string    `json:"id"`
 
-	Refusal string `json:"refusal,omitzero"` // set only by PathInviteList; that call omits Code for an existing invitation
+	// Refusal is set only in the response to PathInviteList. That response omits Code if the invitation already existed.
+	Refusal string `json:"refusal,omitzero"`
 }
 
 // AddFolderResponse is the response to PathAddFolder.

@@ -85,7 +85,8 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writ
 
 	return writeArray(w, func(write func(gate.Customer) error) error {
 		return cs.ForEachCustomer(ctx, c.After, func(one gate.Customer) error {
-			if one.Since.Format("2006-01") > c.Month { // joined later, so must not be billed for this month
+			// Skip a customer who joined after this month, and so must not be billed for it.
+			if one.Since.Format("2006-01") > c.Month {
 				return nil
 			}
 			one.Months = []gate.Usage{MonthlyUsage(one, c.Month)}

@@ -133,7 +133,8 @@ func handleCall(do func(*http.Request, Request, http.ResponseWriter) error) http
 		w.Header().Set("Trailer", adminrpc.ErrorTrailer)
 		err := do(r, c, w)
 		if reason := grant.ReasonOf(err); reason != "" {
-			httpservice.MarkRequestFailed(r, errors.New(string(reason))) // log only the reason: the message can contain a file name
+			// Log only the reason, because the error message can contain a file name.
+			httpservice.MarkRequestFailed(r, errors.New(string(reason)))
 		} else if err != nil && c.Passport != "" {
 			httpservice.MarkRequestFailed(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.PassportAlias(c.Passport))))
 		}

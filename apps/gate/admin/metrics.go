@@ -42,7 +42,7 @@ const backlogTimeout = 2 * time.Second
 
 // backlogMetrics exports gate.MaintenanceBacklog as gauges.
 func backlogMetrics(g *gate.Gate) metric.CollectorFunc {
-	var reads singleflight.Group // so that a hung disk blocks only one goroutine
+	var reads singleflight.Group // concurrent reads are merged, so that a hung disk blocks only one goroutine
 	return func(s metric.SampleWriter) {
 		ctx, cancel := context.WithTimeout(context.Background(), backlogTimeout)
 		defer cancel()

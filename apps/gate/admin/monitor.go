@@ -42,9 +42,11 @@ type Monitor struct {
 
 // health is the result of one readiness poll.
 type health struct {
-	checks   readiness.List
-	inodes   inodes
-	reserved string // the URL path of the gate's own routes: the issuer's path ("/" until known) + "dcann/"
+	checks readiness.List
+	inodes inodes
+	// reserved is the URL path of the gate's own routes. It is the issuer's path followed by "dcann/". Until the issuer is known,
+	// its path is taken to be "/".
+	reserved string
 	at       time.Time
 }
 

@@ -20,8 +20,9 @@ type journals struct {
 	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
 	changeFiles []changeFile
-	skipped     []string  // for each old branch that cannot be decrypted, the path of its last change file
-	backupTime  time.Time // zero if the backup's name has no date
+	// skipped lists the old branches that cannot be decrypted. Each is identified by the path of its last change file.
+	skipped    []string
+	backupTime time.Time // zero if the backup's name has no date
 }
 
 // isLive reports whether a file in js.Live contains p's journal, at least up to the end of change file p.

@@ -321,7 +321,7 @@ func TestRestoreAsksForTimelineIfJournalsAreAmbiguous(t *testing.T) {
 func TestJournalCopiesExpireWithBackups(t *testing.T) {
 	f := newJournalFixture(t)
 	f.output.Keep = 2
-	f.copy(laterGate, "0") // its timeline has no backup
+	f.copy(laterGate, "0") // this gate's timeline has no backup
 	f.backUp(firstGate, "1")
 	f.copy(firstGate, "12")
 	kept := []string{

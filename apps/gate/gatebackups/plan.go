@@ -31,17 +31,17 @@ const SecondBackupHint = "to test only the right backup, give the gate's setting
 
 // Options describe the gate being restored.
 type Options struct {
-	Provider         registry.ID // empty if it is unknown
+	Provider         registry.ID // empty if the provider is unknown
 	Replay           []string    // paths of live journals, or locations of change files
 	AcceptedCopyTime time.Time   // a journal copy from this time or later is treated as complete
 
 	// ServedTimelines lists the timelines that the gates ran on, as recorded beside their live journals.
 	ServedTimelines []string
 
-	Migrating bool // this is a migration: the backup is complete, and needs no stored journal
+	Migrating bool // true for a migration, whose backup is complete and needs no stored journal
 	NoChanges bool // read only the named backup and Replay
 
-	IsTestRestore bool // this is a test restore
+	IsTestRestore bool
 
 	// These say where the customers' files are stored. If none is set, the files are on the gate's own disk.
 	HasUpstream, HasBucket, StoresUnknown bool
@@ -52,7 +52,8 @@ type RestorePlan struct {
 	backups.PlanSummary               // if the operator named the backup file, only Backup is set
 	Journals            []string      `json:"journals"` // the paths of the live journals
 	Copies              []JournalCopy `json:"journalCopies"`
-	Accept              time.Time     `json:"acceptJournalCopy,omitzero"` // pass this to AcceptJournalCopyFlag to avoid pausing the grants
+	// Accept is the value to pass to AcceptJournalCopyFlag so that the restore does not pause the grants.
+	Accept time.Time `json:"acceptJournalCopy,omitzero"`
 
 	// Alternative is the path of a second backup that a real restore might choose. A test restore checks it too.
 	Alternative string `json:"-"`
@@ -60,8 +61,10 @@ type RestorePlan struct {
 	choice  *backups.RestoreSelector
 	gate    Options
 	sources journals
-	plain   []JournalCopy // plain copies that the operator named in place of lost journals, dated by mtime
-	folders []string      // the directories of the plain copies
+	// plain lists the plain copies that the operator named in place of lost journals. A copy's time is its file's modification
+	// time.
+	plain   []JournalCopy
+	folders []string // the directories of the plain copies
 	opened  []io.Closer
 }
 
@@ -322,7 +325,7 @@ func (p *RestorePlan) addJournal(ctx context.Context, location string) error {
 // directories, where change files may have later entries.
 func (p *RestorePlan) findPlainCopies() {
 	for _, f := range p.sources.Live {
-		id, err := JournalID(f) // if this is not a journal, the replay will report it
+		id, err := JournalID(f) // if f is not a journal, the replay will report the error
 		if err != nil || p.hasOriginal(id) {
 			continue
 		}
@@ -361,7 +364,7 @@ func (p *RestorePlan) accepts(copied time.Time) bool {
 // lacks entries that a stored copy has. Length is no guide: a rolled-back journal may have grown longer than the stored copy. The
 // operator can override the result with AcceptJournalCopyFlag.
 func (p *RestorePlan) distrusts(live *os.File) bool {
-	id, _ := JournalID(live) // if this is not a journal, the replay will report it
+	id, _ := JournalID(live) // if the file is not a journal, the replay will report the error
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 

@@ -248,7 +248,7 @@ func TestTimelineOfTestRestoreIsNotChosenAutomatically(t *testing.T) {
 	f.backUp(firstGate, "1")
 	f.backUp(laterGate, "9")
 
-	for _, served := range [][]string{{firstGate.Timeline}, nil} { // nil: the machine is lost
+	for _, served := range [][]string{{firstGate.Timeline}, nil} { // nil means that the machine is lost
 		if _, err := f.plan(Options{ServedTimelines: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
 			t.Errorf("having served %q: got %v, want a refusal that names --timeline", served, err)
 		}

@@ -22,8 +22,9 @@ const retiredAfter = time.Hour
 
 // JournalCopy describes the stored copy of one journal.
 type JournalCopy struct {
-	ID   string    `json:"id"`
-	Time time.Time `json:"time,omitzero"` // the copy has all entries before this time; zero if no file is usable
+	ID string `json:"id"`
+	// The copy has all entries from before Time. Time is zero if the copy has no usable file.
+	Time time.Time `json:"time,omitzero"`
 
 	branches []branch
 	cutOff   []changeFile // the last change file of each branch that has a gap
@@ -184,7 +185,8 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 
 	for i, f := range backups.Prefetch(ctx, backups.EmbeddedFiles(changeFiles)) {
 		p := changeFiles[i]
-		if f.NeedsDownload() { // not prefetched, so the object may be corrupt
+		// The file was not prefetched, which may mean that the stored object is corrupt.
+		if f.NeedsDownload() {
 			f = f.WithSubstitutes(js.detour(p))
 		}
 
@@ -227,7 +229,8 @@ func copyChangeFile(ctx context.Context, in *backups.Input, w io.Writer, f backu
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions []io.ReadCloser) {
-	if len(c.branches) == 0 { // with an empty journal, the restore notices the loss even if the backup omits this journal
+	// Return an empty journal. The restore then notices the loss, even if the backup does not mention this journal.
+	if len(c.branches) == 0 {
 		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}
 

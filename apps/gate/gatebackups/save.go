@@ -71,7 +71,8 @@ func SaveJournal(ctx context.Context, output *backups.Output, journal JournalSou
 	if err != nil {
 		return "", err
 	}
-	_ = to.CheckServerForRollback(backups.EmbeddedFiles(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
+	// Continue even if this check fails, because a blocked or unavailable gate may have new revocations.
+	_ = to.CheckServerForRollback(backups.EmbeddedFiles(stored))
 
 	onlyGrowth := journal.Stopped || journal.Incomplete
 	if onlyGrowth && len(stored) == 0 {
@@ -116,7 +117,8 @@ func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrig
 // nextChangeFile describes the next change file to store. The file starts at the last stored position that is restorable and
 // still matches the live journal.
 func (s saver) nextChangeFile(from JournalSource, stored []changeFile) (changeFile, error) {
-	next := changeFile{JournalOrigin: from.Origin, Time: s.Now()} // before Stat, so that all entries up to this time are included
+	// Read the clock before calling Stat, so that the change file includes all entries up to its time.
+	next := changeFile{JournalOrigin: from.Origin, Time: s.Now()}
 	if from.Incomplete {
 		next.Time = stored[len(stored)-1].Time
 	}

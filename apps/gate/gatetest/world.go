@@ -44,7 +44,8 @@ type World struct {
 
 	public bool // see NewWithHTTPS
 
-	TrustFile, Node string // the trust file's text and the node's URL, to rebuild Trust in another process
+	// TrustFile is the trust file's text, and Node is the node's URL. Another process can rebuild Trust from them.
+	TrustFile, Node string
 
 	ahead    atomic.Int64
 	underWay underWay
@@ -127,7 +128,8 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 
 	w.mu.Lock()
 	w.lookups[registry.ID(id)]++
-	if !w.inBubble && time.Since(w.sealed) > time.Minute { // re-seal like a real registry, or slow tests get stale proofs
+	// Seal again, as a real registry does. Otherwise slow tests would get stale proofs.
+	if !w.inBubble && time.Since(w.sealed) > time.Minute {
 		w.seal()
 	}
 	view := w.view
@@ -157,7 +159,8 @@ func (w *World) seal() {
 // Now returns the current time of the registry and of all gates.
 func (w *World) Now() time.Time {
 	now := time.Now().Add(time.Duration(w.ahead.Load()))
-	if w.inBubble { // synctest's clock stops while code runs, but a gate orders rows by their microsecond timestamps
+	// Add a microsecond for each call. A gate orders rows by their timestamps, but synctest's clock stops while code runs.
+	if w.inBubble {
 		now = now.Add(time.Duration(w.readings.Add(1)) * time.Microsecond)
 	}
 	return now

@@ -42,7 +42,9 @@ func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passpor
 
 		a = t.Account(passport) // reload: journal.QueueEntryWithNextCounter has changed the account
 		a.Blocked = blocked
-		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
+		// Store the entry's sequence number, so that a journal replay skips the entries that blocked or unblocked the customer
+		// earlier.
+		a.BlockAct = counter
 		t.PutAccount(passport, a)
 		return nil
 	})

@@ -36,7 +36,7 @@ type Invitation struct {
 	Status   string          `json:"status"` // open, expired or redeemed
 	Created  time.Time       `json:"created,omitzero"`
 	Until    time.Time       `json:"until"`
-	Passport registry.ID     `json:"passport,omitzero"` // the customer that redeemed it
+	Passport registry.ID     `json:"passport,omitzero"` // the customer who redeemed the invitation
 	Redeemed time.Time       `json:"redeemed,omitzero"`
 }
 
@@ -55,7 +55,7 @@ func (i Invitation) Compare(other Invitation) int {
 type InvitationRow struct {
 	Profile                  Profile
 	Created, Until, Redeemed int64
-	By                       registry.ID     // the passport that redeemed it
+	By                       registry.ID     // the passport that redeemed the invitation
 	Folders                  []InvitedFolder `cbor:",omitempty"`
 }
 
@@ -221,7 +221,8 @@ func (is *Invitations) Cancel(ctx context.Context, invitationID string) error {
 	return is.Store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
 		var row InvitationRow
 		hasInfo := t.Get(rows.PrefixInvitationInfo+hash, &row)
-		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.RawValue)) { // older releases leave a stale ID row behind
+		// The ID row can outlive its invitation, because older releases do not delete that row.
+		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.RawValue)) {
 			return errNoInvitation
 		}
 		if row.By != "" {

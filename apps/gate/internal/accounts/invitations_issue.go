@@ -21,9 +21,10 @@ import (
 
 // InvitedFolder is an existing upstream folder that an invitation assigns to the customer who redeems it.
 type InvitedFolder struct {
-	Path   string   `json:"path"`
-	Strand string   `json:"strand,omitzero"` // the new strand's ID, if the passport does not already use it
-	Class  []string `json:"class"`           // the new strand's data classes
+	Path string `json:"path"`
+	// Strand is the ID for the new strand. It applies only if the passport has no strand with that ID yet.
+	Strand string   `json:"strand,omitzero"`
+	Class  []string `json:"class"` // the new strand's data classes
 }
 
 func (f InvitedFolder) equal(other InvitedFolder) bool {
@@ -75,7 +76,8 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		row.Created = max(row.Created, rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()+1) // always later than the last restore
+		// Make sure that the creation time is later than the last restore.
+		row.Created = max(row.Created, rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()+1)
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}
 	t.Put(rows.PrefixInvitationInfo+hash, row)

@@ -19,8 +19,8 @@ import (
 type MonthlyUsageRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
 	Peak     int64  `json:"peakBytes"`      // the most bytes stored for the customer at one time, including the trash
-	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
-	Received int64  `json:"receivedBytes"`  // from the customer and from companies
+	Sent     int64  `json:"sentBytes"`      // bytes sent to the customer, to companies, and under open grants
+	Received int64  `json:"receivedBytes"`  // bytes received from the customer and from companies
 }
 
 // FailClosed zeroes a row that cannot be decoded, so that a damaged row bills nothing. The damage is logged.

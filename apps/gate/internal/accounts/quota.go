@@ -53,9 +53,11 @@ func (p Profile) Check() error {
 // release would drop unknown fields whenever it rewrites that row.
 type CustomerRow struct {
 	Profile Profile
-	Since   int64 // when the customer joined, in Unix microseconds; 0 if an earlier release admitted them
+	// Since is when the customer joined, in Unix microseconds. It is 0 if the customer joined under an earlier release.
+	Since int64
 
-	Away [][2]int64 `cbor:",omitempty"` // absences as [start, end], oldest first; the end is 0 while the customer is away
+	// Away lists the customer's absences as [start, end], oldest first. The end is 0 if the customer is still away.
+	Away [][2]int64 `cbor:",omitempty"`
 }
 
 // FailClosed zeroes a row that cannot be decoded, so the customer gets the gate's default quota.
@@ -95,7 +97,7 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 // Live data plus trash must stay within twice the limit. If only the second rule is broken, the error's text and its RetryAfter
 // say when enough trash will have been purged.
 func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) error {
-	var over rows.Usage // by how much live data plus trash would exceed twice the limit
+	var over rows.Usage // the amount by which live data plus trash would exceed twice the limit
 	limits := []struct {
 		what                     string
 		limit, live, held, added int64
@@ -155,7 +157,8 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 	}
 
 	purge := time.Unix(max(time.Unix(waitStart, 0).Add(TrashRetention).Unix(), now.Unix()), 0)
-	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // allow for the pause of a minute between maintenance rounds
+	// The margin allows for the one-minute pause between maintenance rounds.
+	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute)
 }
 
 // AddFolderUsage updates the usage of a folder and of its holder's account, and stores both. liveChange is added to the folder's

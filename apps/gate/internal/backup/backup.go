@@ -28,9 +28,10 @@ import (
 const backupMagic = "dcann-gate-backup\n"
 
 const (
-	frameHeader = 'H' // the first frame; value: Header
+	frameHeader = 'H' // the first frame, whose value is a Header
 	frameRow    = 'R' // key and value of one row
-	frameBlob   = 'B' // key: the blob's name; value: a chunk of it; an empty chunk ends the blob
+	// frameBlob holds one chunk of a blob. The key is the blob's name, and the value is the chunk. An empty chunk ends the blob.
+	frameBlob = 'B'
 )
 
 // Header describes a backup. It is the value of the first frame.
@@ -83,7 +84,7 @@ func createTemp(dirs []string) (*os.File, error) {
 	for _, dir := range dirs {
 		file, err := os.CreateTemp(dir, "dcann-gate-backup-")
 		if err == nil {
-			_ = os.Remove(file.Name()) // unlink it now, so that a crash leaves nothing behind
+			_ = os.Remove(file.Name()) // unlink the file now, so that a crash leaves nothing behind
 			return file, nil
 		}
 		failures = append(failures, err)

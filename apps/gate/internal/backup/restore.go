@@ -156,7 +156,7 @@ type restore struct {
 	backup *frames.Reader
 
 	backupJournal string           // the journal ID of the gate that made the backup; empty if unknown
-	journalSizes  map[string]int64 // each journal's size at the time of the backup, by ID
+	journalSizes  map[string]int64 // maps a journal's ID to the journal's size at the time of the backup
 
 	digests *digestList       // nil unless the blobs go to a bucket
 	erasing []registry.ID     // the customers whose erasure was in progress during the backup

@@ -99,7 +99,7 @@ type blobFrames struct {
 	*restore
 	name         string
 	ended        bool // the empty frame that ends the blob has been read
-	keptExisting bool // the store's existing copy was kept, because the backup's copy is damaged
+	keptExisting bool // true if the store's existing copy was kept because the backup's copy is damaged
 
 	hash hash.Hash // nil if the content is not checked
 	want string    // the digest in the file's row

@@ -19,18 +19,19 @@ type JournalState string
 
 // Journal states. If a restore has several files for one journal, the longest file determines the state.
 const (
-	JournalLive    JournalState = "live"    // the gate's own file
-	JournalCopy    JournalState = "copy"    // a copy, which may lack the last entries
-	JournalShort   JournalState = "short"   // shorter than at the time of the backup; treated as missing
-	JournalMissing JournalState = "missing" // not given to the restore
+	JournalLive JournalState = "live" // the gate's own file
+	JournalCopy JournalState = "copy" // the restore was given a copy, which may lack the last entries
+	// JournalShort means that the journal is shorter than it was at the time of the backup. The restore treats it as missing.
+	JournalShort   JournalState = "short"
+	JournalMissing JournalState = "missing" // the restore was not given the journal
 )
 
 // JournalReport describes a journal that a restore needed.
 type JournalReport struct {
 	ID           string       `json:"id"` // as in the journal's first line
 	State        JournalState `json:"state"`
-	Size         int64        `json:"size"`         // the size of the longest given file, in bytes
-	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not record it
+	Size         int64        `json:"size"`         // the size in bytes of the longest file given for this journal
+	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not record the journal's size
 }
 
 // JournalReports returns reports on the revocation journals, sorted by ID. It covers each journal that was in use in the hour
@@ -114,7 +115,9 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 			needed[id] = true
 		}
 	}
-	if r.backupJournal != "" { // needed even without a recent heartbeat: a full store cannot save one
+	// The journal of the gate that made the backup is needed even without a recent heartbeat, because a full store cannot save
+	// heartbeats.
+	if r.backupJournal != "" {
 		needed[r.backupJournal] = true
 	}
 

@@ -86,7 +86,7 @@ func DecodeFileVersion(key string, value []byte) (v FileVersion, ok bool) {
 		return v, false
 	}
 	if rows.DecodeRow(key, value, &v.File) != nil {
-		v.File.FailClosed() // treat a file with a damaged row as missing its content
+		v.File.FailClosed() // if the row is damaged, treat the file's content as missing
 	}
 	return v, true
 }
@@ -121,7 +121,8 @@ type Tracker struct {
 	Blobs storage.Blobs
 	Now   func() time.Time
 	Log   *slog.Logger
-	count atomic.Int64 // the number of damaged files; RecountDamagedFiles adds those found by other gates
+	// count is the number of damaged files. RecountDamagedFiles updates it to include the files that other gates have found.
+	count atomic.Int64
 }
 
 // MaxSizeVerifiedBeforeSend is the size up to which a file's digest is verified before its first byte is sent.

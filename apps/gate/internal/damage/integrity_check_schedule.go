@@ -15,8 +15,10 @@ import (
 // This file decides when the background integrity check runs, and how fast.
 
 const (
-	IntegrityCheckDelay = 10 * time.Second // between the gate's start and the first check
-	recheckInterval     = time.Hour        // between two checks of a damaged file, which the provider may have repaired
+	// IntegrityCheckDelay is the time between the gate's start and the first check.
+	IntegrityCheckDelay = 10 * time.Second
+	// recheckInterval is the time between two checks of a damaged file. The provider may have repaired the file meanwhile.
+	recheckInterval = time.Hour
 
 	// These constants set the slowest pace. If a pass at this pace would take more than a quarter of gate.Config.ScrubEvery, the
 	// check runs faster.
@@ -46,7 +48,7 @@ func paceFor(size rows.Usage, period time.Duration) checkPace {
 type BackgroundIntegrityCheck struct {
 	*IntegrityCheck
 	period    time.Duration // gate.Config.ScrubEvery
-	journal   string        // the revocation journal's ID, which identifies this gate in the lease
+	journal   string        // the ID of this gate's revocation journal. It identifies the gate in the lease.
 	rechecked time.Time     // when the damaged files were last checked
 }
 

@@ -64,11 +64,12 @@ func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, pass
 // QueuedErasure is a row in a cleanup queue. It identifies an erased customer whose residual data LeftoverDataCleaner still has
 // to find.
 type QueuedErasure struct {
-	Customer, Period string // as in files.StorageOwner; Period is empty if the store had no such customer
+	// Customer and Period have the same meaning as in files.StorageOwner. Period is empty if the store had no such customer.
+	Customer, Period string
 	Replayed         bool
 	Time             int64
 	Restored         int64  // the value of rows.StoreInfo.Restored when the erasure was queued
-	Run              string // the goal of the cleanup run that handles this erasure
+	Run              string // identifies the cleanup run that handles this erasure (the run's storewalk goal)
 }
 
 // FailClosed zeroes a row that cannot be decoded, so that it matches no customer.
@@ -187,7 +188,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 
 	if row.IsActiveOrPaused() {
 		journal.ApplyGrantEnding(t, journal.GrantEnding{Grant: name}, &row)
-		t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, key) // signs the receipt of the revocation
+		t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, key) // the job signs the revocation's receipt
 	}
 
 	t.DeletePageWithPrefix(rows.PrefixGrant + key + "/") // the access counts
@@ -212,7 +213,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	QueueErasureCleanup(t, rows.PrefixErasedFiles, waiting, e.now())
 
 	for _, remains := range t.LeftoverFoldersOf(e.holder) {
-		if remains.Value == rows.LeftByMove { // by now the folder is deleted, or tracked by a claim
+		if remains.Value == rows.LeftByMove { // by now, the folder has been deleted or a claim tracks it
 			t.ForgetLeftoverFolder(e.holder, remains.Key)
 		}
 	}
@@ -228,7 +229,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	t.Lock(rows.PrefixUsage)
 	t.DeletePageWithPrefix(rows.PrefixUsage + holderKey + "/")
 	if !isCompany(t, e.holder) {
-		t.Delete(rows.PrefixReceipt + holderKey + "~") // the time of the last receipt
+		t.Delete(rows.PrefixReceipt + holderKey + "~") // this row holds the time of the last receipt
 	}
 	t.Delete(rows.PrefixAccount + holderKey)
 	t.Delete(rows.PrefixCustomer + holderKey)

@@ -230,7 +230,7 @@ var proxySuffix = regexp.MustCompile(`-(gzip|br|deflate|zstd)"$`)
 func listsTag(h http.Header, name string, tags ...string) bool {
 	for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
 		tag = strings.TrimSpace(tag)
-		if tag == "" { // once quoted, an empty tag would match a file without an ETag
+		if tag == "" { // skip an empty tag, because its quoted form would match a file that has no ETag
 			continue
 		}
 		for _, spelling := range []string{tag, `"` + tag + `"`, proxySuffix.ReplaceAllString(tag, `"`)} {
@@ -291,7 +291,8 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 	f.Modified = s.Now().Unix()
 	f.SHA256 = body.SHA256()
 	err = s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		if s.Now().Sub(began) > 12*time.Hour { // the cleanup job deletes the blob after a day, so keep a margin
+		// The cleanup job deletes an unfinished upload's blob after a day. The 12-hour limit leaves a margin.
+		if s.Now().Sub(began) > 12*time.Hour {
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
 		if _, err := s.admit(t, at, f, check); err != nil {

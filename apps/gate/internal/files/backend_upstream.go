@@ -302,7 +302,8 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
-	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil { // the deletion freed room to test
+	// The deletion may have freed the space that the upstream test needs, so try the test again.
+	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil {
 		doubt = nil
 		err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
 	}

@@ -21,8 +21,10 @@ import (
 // names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
 type StorageOwner struct {
 	Provider registry.ID
-	Customer string // a hash of the passport (rows.PassportAlias); empty matches any
-	Period   string // a hash of the passport and the time of joining; empty matches any
+	// Customer is a hash of the passport (rows.PassportAlias). An empty value matches any customer.
+	Customer string
+	// Period is a hash of the passport and of the time at which the customer joined. An empty value matches any period.
+	Period string
 }
 
 const (

@@ -77,7 +77,7 @@ func (o *OrphanFinder) eachReference(ctx context.Context, fn func(name string)) 
 		} else if strings.HasPrefix(key, rows.PrefixLeftovers) {
 			var cause rows.LeftoverFilesReason
 			if rows.DecodeRow(key, value, &cause) == nil && cause == rows.FailedDeletion {
-				return true // leave it an orphan, so that its deletion is retried
+				return true // treat the folder as an orphan, so that its deletion is retried
 			}
 		}
 		fn(name)

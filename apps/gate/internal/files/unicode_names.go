@@ -23,7 +23,8 @@ import (
 // If there is no such file, the result is the name under which to create it. Existing folders keep their stored form. The other
 // segments stay as the client sent them, but a segment that mixes both forms is converted to NFC.
 func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.FileLocation) (rows.FileLocation, error) {
-	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) { // only one form, as for ASCII
+	// The name has only one Unicode form, as every ASCII name does.
+	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) {
 		return at, nil
 	}
 	if found, err := backend.has(ctx, at); found || err != nil {
@@ -98,7 +99,7 @@ func (s *BlobBackend) has(ctx context.Context, at rows.FileLocation) (bool, erro
 func (p UpstreamBackend) has(ctx context.Context, at rows.FileLocation) (bool, error) {
 	if at.IsFolder() {
 		items, err := p.listAll(ctx, at)
-		if errors.Is(err, errors.ErrUnsupported) { // without listings, only the exact name sent can be found
+		if errors.Is(err, errors.ErrUnsupported) { // without listings, only the exact name that the client sent can be found
 			return false, nil
 		}
 		return len(items) > 0, err

@@ -66,7 +66,8 @@ type cachedTest struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	paging int // the largest listing size tested; keeps a quick test from clearing a full test's failure
+	// paging is the largest listing size that was tested. It prevents a quick test from clearing the failure of a full test.
+	paging int
 }
 
 // cachedOrNewResult returns the cached result if it is valid for this folder, and otherwise runs the test. A small folder needs
@@ -99,7 +100,8 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 	err := u.Vault.VerifyListAndDelete(ctx, folder, paging)
 	if err == nil || errors.Is(err, upstream.ErrNoListing) {
 		u.Tester.failed.Store(false)
-		if err != nil { // cache briefly: listings may be enabled at any time, and this test was cheap
+		// Cache this result only briefly. The upstream's listings may be enabled at any time, and this test was cheap.
+		if err != nil {
 			return keepFailedTest, err
 		}
 		return keepPassedTest, nil
@@ -108,7 +110,8 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 		return 0, wrapUpstreamError(outage)
 	}
 
-	if errors.Is(err, upstream.ErrNoScratch) { // not cached: the next request may find room, or name a writable folder
+	// Do not cache this result. By the next request there may be free space, or that request may name a writable folder.
+	if errors.Is(err, upstream.ErrNoScratch) {
 		u.Tester.log.Warn("cannot test the upstream", "error", err)
 		return 0, err
 	}

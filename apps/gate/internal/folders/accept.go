@@ -93,7 +93,7 @@ func (ar *AcceptanceSubmitter) fetchBundle(ctx context.Context) ([]byte, error) 
 		return nil, err
 	}
 
-	const awaitPublication = true // the node first waits until its latest changes are published
+	const awaitPublication = true // the node waits until its latest changes are published, and then responds
 	_, pages, err := home.Bundle(ctx, ar.Provider.ID, proof.Query{}, awaitPublication)
 	return pages, err
 }

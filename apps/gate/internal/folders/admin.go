@@ -43,7 +43,7 @@ type Info struct {
 // Assignment is the result of assigning a folder to a customer.
 type Assignment struct {
 	Path, Folder string
-	Warning      string // set if the upstream may lack the folder
+	Warning      string // set if the folder may not exist at the upstream
 }
 
 // Filter selects folders. The zero value selects all.
@@ -157,7 +157,7 @@ func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, f
 
 // assign is Assign within a transaction that holds the passport's lock. It returns the folder's path at the gate.
 func (ps *Service) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
-	t.Lock(rows.PrefixStrandFolder) // so that two passports cannot get overlapping folders at the same time
+	t.Lock(rows.PrefixStrandFolder) // this lock prevents two passports from getting overlapping folders concurrently
 	for _, p := range t.FoldersOf(passport) {
 		if p.ID != id || p.Deleted != "" {
 			continue

@@ -241,7 +241,8 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, pat
 	if !errors.Is(err, files.ErrFilesMayRemain) {
 		return err
 	}
-	if p.Deleted != "" { // a retry: the first attempt warned the holder, so let the wallet drop the strand
+	// This request is a retry, and the first attempt has already warned the holder. Succeed, so that the wallet drops the strand.
+	if p.Deleted != "" {
 		return nil
 	}
 	return grant.Errorf(vault.FilesRemain, "the folder is removed and its grants are revoked, but the vault's storage may still "+
@@ -316,7 +317,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 	if empty, err := ps.Deleter.IsFolderEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
-	if len(p.Strands) > 0 { // the record may list its strand by now
+	if len(p.Strands) > 0 { // the passport's record may list the folder's strand by now
 		holder := ps.Lookups.Get(ctx, p.Holder)
 		err := lookups.RequireProved(holder.PartyIfFresh(lookups.MaxProofAge, ps.Now()))
 		if err != nil || p.FindRegisteredStrand(holder.Record) != nil {
@@ -332,7 +333,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 			return nil
 		}
 
-		if !trash.HasTrashedFiles(t, current) { // none of its files is in the trash
+		if !trash.HasTrashedFiles(t, current) { // none of the folder's files is in the trash
 			ps.Trash.PurgeFolderBatch(t, current)
 			accounts.MarkAwayIfNoFolders(t, p.Holder, ps.Now())
 		}

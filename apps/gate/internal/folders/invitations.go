@@ -85,7 +85,7 @@ type checkedRequest struct {
 	invalid error
 	missing string // a requested folder that the upstream lacks
 
-	wasInvited bool // an earlier bulk run invited this account, so its folders are not checked
+	wasInvited bool // true if an earlier bulk run invited this account. Its folders are then not checked.
 }
 
 // checkFolders looks up each request's folders at the upstream, and records an absent one in checkedRequest.missing. It skips the

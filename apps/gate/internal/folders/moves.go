@@ -26,7 +26,7 @@ type MoveService struct {
 	Limits       accounts.Limits
 	MaxFileBytes int64
 	Now          func() time.Time
-	Upstream     bool // the gate has an upstream, and so does not count files and bytes
+	Upstream     bool // true if the gate has an upstream. Such a gate does not count files and bytes.
 	Folders      files.UpstreamFolders
 }
 

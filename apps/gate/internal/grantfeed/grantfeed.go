@@ -37,7 +37,7 @@ func (nf *Feed) ProcessPendingChanges(ctx context.Context, rowKey string, _ <-ch
 	if err := nf.count(ctx, rowKey); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
-	timeutil.Sleep(ctx, noticeGap) // coalesces the many writes of an import
+	timeutil.Sleep(ctx, noticeGap) // the pause coalesces the many writes of an import
 }
 
 // ProcessAllPendingChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.

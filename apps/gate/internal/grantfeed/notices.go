@@ -22,10 +22,11 @@ import (
 )
 
 const (
-	noticeGap            = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
-	noticeTimeout        = 10 * time.Second       // for one request
-	longestRetry         = 15 * time.Minute       // the longest pause between two attempts
-	day                  = 24 * time.Hour         // how long a notice is retried, and how long a 404 suspends notices
+	// noticeGap is the minimum time between two notices to one company. The first notice is sent immediately.
+	noticeGap            = 250 * time.Millisecond
+	noticeTimeout        = 10 * time.Second // for one request
+	longestRetry         = 15 * time.Minute // the longest pause between two attempts
+	day                  = 24 * time.Hour   // how long a notice is retried, and how long a 404 suspends notices
 	maxConcurrentNotices = 256
 	maxSkipped           = 100_000 // the maximum number of addresses in skipUntil
 )
@@ -41,7 +42,7 @@ type Notifier struct {
 
 	public, local http.RoundTripper              // the local transport also reaches localhost, for test countries
 	sending       chan struct{}                  // a semaphore for requests
-	skipUntil     bounded.Map[string, time.Time] // when notices may resume at each address that returned a 404
+	skipUntil     bounded.Map[string, time.Time] // maps each address that returned a 404 to the time when notices may resume
 }
 
 type NotifierOptions struct {

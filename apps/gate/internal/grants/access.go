@@ -76,7 +76,7 @@ func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, tokenKe
 		// Collect the strands that the holder has disclosed to this vault. grant.Check requires the holder's record to list
 		// one of them.
 		switch p := (rows.Folder{}); {
-		case holder.Blocked: // no strands, so the check fails
+		case holder.Blocked: // pass no strands, so that grant.Check fails
 		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
 			p = t.MergeStrandsIntoOneFolder(content.Iss)
 			f.Strands = p.StrandsForGrantCheck()

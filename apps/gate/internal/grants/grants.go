@@ -72,7 +72,7 @@ func (gs *Service) StoreGrant(ctx context.Context, client limit.Source, holder *
 
 	err = gs.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		t.Presigned = presigned
-		alreadyStored = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored it
+		alreadyStored = t.Get(rows.PrefixGrant+string(g.Name), &row) // a concurrent request may have stored the grant
 		if alreadyStored {
 			receipt, err = gs.confirm(t, g, row)
 		} else {
@@ -177,7 +177,8 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 	name := string(g.Name)
 	a := t.Account(holder.ID)
 	l := gs.Limits
-	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
+	// Days are counted from 1970. A new day resets the daily count.
+	if today := d.Time / int64(24*time.Hour/time.Second); a.Day != today {
 		a.Day = today
 		a.Deposits = 0
 	}

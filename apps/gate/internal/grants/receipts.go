@@ -129,9 +129,9 @@ func listReceipt(t *rows.Txn, id registry.ID, receipt string, now time.Time) {
 
 // ReceiptQuery selects a page of a party's receipts.
 type ReceiptQuery struct {
-	After     string // when listing forwards: the cursor to start after
+	After     string // a forward listing starts after this cursor
 	Backwards bool   // list newest first
-	Before    int64  // when listing backwards: the time to start before, in microseconds
+	Before    int64  // a backward listing starts before this time, in microseconds
 	Limit     int
 }
 
@@ -155,7 +155,7 @@ const MaxTimeKey = "ffffffffffffff"
 // list.
 func ReceiptsBefore(t *rows.Txn, party registry.ID, endMicros int64, limit int) (found []rows.KeyValue[string]) {
 	prefix := rows.PrefixReceipt + string(party) + "/"
-	var last int64 // the time of the newest receipt, from the row with the suffix "~"
+	var last int64 // the time of the newest receipt, read from the row whose key ends in "~"
 	oldest := rows.Scan[rows.RawValue](t, prefix, "", 1)
 	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(party)+"~", &last) {
 		return nil

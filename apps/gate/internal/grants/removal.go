@@ -138,7 +138,7 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	}
 
 	switch err := lookups.RequireProved(p.Party); {
-	case p.Missing: // an up-to-date node proves the passport absent, as after a registry restore
+	case p.Missing: // an up-to-date node has proved the passport absent, for example after a registry restore
 		return nil, nil
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrRegistryTimeout

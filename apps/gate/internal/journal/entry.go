@@ -31,13 +31,16 @@ import (
 // A dash stands for an empty field. A later release may add kinds, which an earlier release refuses to replay. Passports and
 // names appear only as aliases (hashes), because the journal outlives an erased customer.
 type Entry struct {
-	Kind   EntryKind
-	Ending GrantEnding // only for EntryEndGrant, which is final and so needs no counter
+	Kind EntryKind
+	// Ending is set only for EntryEndGrant. Such an entry needs no counter, because the end of a grant is final.
+	Ending GrantEnding
 
-	Counter int64  // from the holder's account; of two entries for one object, the greater counter wins
+	// Counter comes from the holder's account. If two entries concern the same object, the entry with the greater counter wins.
+	Counter int64
 	Subject string // the alias of a folder, a passport, a customer or an invitation
 	Name    string // the alias of a file's name; empty for the folder itself
-	Version string // the blob of the affected file version; for a deleted folder, DeletedByProvider or DeletedByMove
+	// Version is the blob of the affected file version. For a deleted folder, it is DeletedByProvider or DeletedByMove.
+	Version string
 }
 
 type EntryKind string
@@ -51,7 +54,7 @@ const (
 	EntryBlock    EntryKind = "block"
 	EntryUnblock  EntryKind = "unblock"
 	EntryErase    EntryKind = "erase"  // erase a customer
-	EntryCancel   EntryKind = "cancel" // cancel an invitation; final, so its counter is 0
+	EntryCancel   EntryKind = "cancel" // cancel an invitation. This is final, so the entry's counter is 0.
 )
 
 // DeletedByProvider is the Entry.Version of a folder deletion made by the provider rather than the holder.

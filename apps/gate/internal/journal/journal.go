@@ -136,7 +136,8 @@ func (j *File) Size() (int64, error) {
 // header.
 func (j *File) LinesAfter(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
-	_, _ = r.ReadString('\n') // after an error, the caller's first read fails in the same way
+	// The error can be ignored, because the caller's first read will fail in the same way.
+	_, _ = r.ReadString('\n')
 	return r
 }
 

@@ -54,14 +54,15 @@ func (s *IssuerSelector) ForRequest(r *http.Request) Issuer {
 	path := r.URL.Path
 	isMetadata := strings.HasPrefix(path, vault.WellKnown)
 	if isMetadata {
-		_, _ = s.provider.Record(r.Context()) // refreshes the issuers; an inactive provider still gets metadata
+		// This call refreshes the issuers. Ignore its error, because the gate serves metadata even if its provider is inactive.
+		_, _ = s.provider.Record(r.Context())
 	}
 
 	chosen := chooseIssuer(s.served(), host, path)
 	switch {
 	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // only for metadata, or a proxy that rewrites Host would slow every request
+	case isMetadata && chosen.host != host: // only for metadata: otherwise a proxy that rewrites Host would slow every request
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)
@@ -122,7 +123,8 @@ func (s *IssuerSelector) IssuerURLForAudience(ctx context.Context, audience stri
 func (s *IssuerSelector) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Lookups.lastFailure(pv.ID.Country())
-	if failure != nil && failure.Kind == resolver.Unreachable { // Provider.RefreshRecord notices when the registry is back
+	// Skip the lookup while the registry is unreachable. Provider.RefreshRecord notices when the registry is back.
+	if failure != nil && failure.Kind == resolver.Unreachable {
 		return
 	}
 

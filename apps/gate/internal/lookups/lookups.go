@@ -42,7 +42,7 @@ type ResolvedRecord struct {
 	ID         registry.ID
 	Home       registry.Country // the country whose registry has the record
 	seq        uint64           // the record's version
-	asOf       time.Time        // the time of the proof; zero without one
+	asOf       time.Time        // the time of the proof, or zero if there is no proof
 	finalAt    time.Time        // the newest change can be undone until this time; see IsLastChangeFinal
 	Updated    time.Time        // the time of the newest change
 	Closed     bool             // deactivated or erased
@@ -50,11 +50,11 @@ type ResolvedRecord struct {
 	OrgKeyring registry.Keyring // set only for an organisation
 	stamp      resolver.Stamp   // lets the resolver tell whether this result is still current
 
-	former resolver.FormerEndpoint // the previous URL of a provider that has changed it
+	former resolver.FormerEndpoint // the provider's previous URL, if the URL has changed
 
 	log   string // the origin of the log that proved the record
 	mark  []byte // the record's summary, from resolver.Resolver.Mark
-	since []byte // the record's summary in the earlier log; the record was checked against it
+	since []byte // the summary from the earlier log that the record was checked against
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 	Missing    bool // the registry lacks a record that this provider's gates once verified
@@ -119,12 +119,12 @@ type Resolver struct {
 	refreshes singleflight.Group
 	store     rows.Store
 	lookups   *limit.RateLimiter // limits registry queries per client address
-	rechecks  *limit.RateLimiter // limits rechecks of missing records and epochs, across all clients
+	rechecks  *limit.RateLimiter // limits rechecks of missing records and of epochs. All clients share this limit.
 	timeout   time.Duration      // how long the resolver waits for an unresponsive node
 	now       func() time.Time
 	log       *slog.Logger
 	warned    bounded.Map[registry.Country, time.Time] // when the last warning about each country was logged
-	failures  sync.Map                                 // country -> *resolver.Error, if its last fetch has failed
+	failures  sync.Map                                 // maps a country to the *resolver.Error of its last fetch, if that fetch failed
 
 	turns <-chan time.Time // rate-limits the lookups of store walks; each lookup consumes one tick
 }
@@ -387,7 +387,8 @@ func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery
 	}
 
 	return ps.store.Update(ctx, p.ID, func(t *rows.Txn) error {
-		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) { // a missing account was erased meanwhile
+		// If the account is missing, it has been erased meanwhile.
+		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) {
 			p.CopyKeysTo(&a)
 			t.PutAccount(p.ID, a)
 		}
