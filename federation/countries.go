@@ -65,7 +65,7 @@ type Period struct {
 	Status   Status    `json:"status"`
 	Since    time.Time `json:"since"`
 	Reason   string    `json:"reason"`
-	Decision string    `json:"decision"` // the board's decision: the number or the URL of its minutes
+	Decision string    `json:"decision"` // the number or URL of the minutes that record the board's decision
 }
 
 // Status says whether a country belongs to the network.
@@ -75,7 +75,7 @@ type Status string
 const (
 	Active    Status = "active"
 	Suspended Status = "suspended"
-	Leaving   Status = "leaving" // has announced that it will leave; clients still resolve its records
+	Leaving   Status = "leaving" // the country has announced that it will leave; clients still resolve its records
 	Left      Status = "left"
 )
 
@@ -111,7 +111,7 @@ func (c Country) logLines(includeEnded bool, suffix string) (text string) {
 // Log is one signing key of a country's log. A new Log is needed after a restore from a backup, a key change or a change of
 // operator. Each new Log requires a decision of the board.
 type Log struct {
-	Key      string `json:"key"` // note verifier key; its name is the origin
+	Key      string `json:"key"` // a note verifier key, whose name is the log's origin
 	Decision string `json:"decision,omitzero"`
 
 	// Successor is an accreditation key of the new operator, if this log begins a handover of the country's registry. Normally, a

@@ -26,7 +26,7 @@ import (
 type fixture struct {
 	testing.TB
 	now      time.Time
-	keys     map[string]jws.PrivateKey // by board member name, plus the key "online"
+	keys     map[string]jws.PrivateKey // the board members' keys by name, and one more key named "online"
 	dir      federation.Dir            // where the board publishes
 	root     []byte                    // the root file that followers pin
 	registry *rogue.Registry

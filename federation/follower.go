@@ -33,11 +33,12 @@ import (
 
 // Config says which zone a Follower follows.
 type Config struct {
-	Root    []byte   // the pinned root file, obtained from a trusted party; required
-	Dir     Dir      // the local copy of all verified files; several processes may share it; required
+	Root []byte // the pinned root file, obtained from a trusted party; required
+	// Dir is required, and holds the local copy of all verified files. Several processes may share it.
+	Dir     Dir
 	Sources []string // URLs or directories to fetch the zone from; they need not be trusted
 
-	TLS *tls.Config      // for the sources and the addresses in the zone; nil: the system's CAs
+	TLS *tls.Config      // used for the sources and the zone's addresses; nil selects the system's CAs
 	Now func() time.Time // nil: time.Now
 
 	// CurrentTLS, if set, is used instead of TLS, for settings that can change at run time. It is called for each request, and
@@ -56,15 +57,15 @@ type Config struct {
 	// reject private addresses, as the transports of package fetch do.
 	Transport, GuardedTransport http.RoundTripper
 
-	Timeout time.Duration // limits a whole refresh from one source; 0: DefaultTimeout
+	Timeout time.Duration // the time limit for a whole refresh from one source; 0 selects DefaultTimeout
 }
 
 // Follower keeps the newest zone that it has verified, and never goes back to an older one. It implements
 // resolver.Trust, and is safe for concurrent use.
 type Follower struct {
 	config    Config
-	unguarded http.RoundTripper // for Config.Sources and test networks: reaches any address
-	guarded   http.RoundTripper // for addresses in the zone: reaches only public addresses
+	unguarded http.RoundTripper // can reach any address; used for Config.Sources and test networks
+	guarded   http.RoundTripper // can reach only public addresses; used for the addresses in the zone
 
 	zone        atomic.Pointer[Zone]    // stored only under mu
 	wake        chan struct{}           // Hurry sends on it to wake Run
@@ -72,10 +73,12 @@ type Follower struct {
 	copyErr     atomic.Pointer[error]   // see CopyError
 	sourceErrs  atomic.Pointer[[]error] // see SourceErrors
 	missingKeys missingKeys
-	refusals    []atomic.Pointer[refusal] // the last 429 response, indexed like Config.Sources
+	refusals    []atomic.Pointer[refusal] // each source's last 429 response, in the order of Config.Sources
 
-	mu    sync.Mutex   // held together with the directory's lock, and never while fetching from a source
-	roots memorySource // the roots from the pinned one to the newest trusted one; the directory may lack some
+	// mu is held together with the directory's lock. It is never held during a fetch from a source.
+	mu sync.Mutex
+	// roots holds every root from the pinned one to the newest trusted one. The directory may lack some of them.
+	roots memorySource
 }
 
 // NewFollower returns a Follower without a zone. It does no I/O: call Load or Refresh next. The error's kind is Invalid.
@@ -396,7 +399,8 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}
 
-	for _, role := range z.Roles[:timestampIndex] { // skip the timestamp: its expiry only marks results as stale
+	// Do not check the timestamp role here. An expired timestamp only marks results as stale.
+	for _, role := range z.Roles[:timestampIndex] {
 		if !role.Expires.After(now) {
 			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}
 		}
@@ -415,7 +419,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	r.Zone = &resolver.Zone{
 		Version:  z.Version,
 		Stale:    !z.Timestamp().Expires.After(now),
-		Behind:   f.Hurry,    // the resolver calls it if the registry may have a newer zone
+		Behind:   f.Hurry,    // called if the registry may have a newer zone
 		IsNewest: f.isNewest, // the resolver calls it if the registry uses a key that z does not list
 	}
 	r.Signers, err = z.Signers(c)

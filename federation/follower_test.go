@@ -198,7 +198,7 @@ func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 	for _, keeperRuns := range []bool{true, false} {
 		fx := newFixture(t)
 		began := fx.now
-		for _, hours := range []int{11, 13, 23, 25, 4 * 24, 7*24 - 1, 7*24 + 1} { // on both sides of each limit
+		for _, hours := range []int{11, 13, 23, 25, 4 * 24, 7*24 - 1, 7*24 + 1} { // just before and just after each limit
 			fx.now = began.Add(time.Duration(hours) * time.Hour)
 			if keeperRuns {
 				fx.must(fx.runKeeper())

@@ -49,7 +49,7 @@ func isAbsent(err error) bool {
 
 func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+"/"+name, nil)
-	if err != nil { // err is dropped, because its text may quote a part of the password
+	if err != nil { // do not return err, because its text may quote part of the password
 		return nil, errors.New("the URL is malformed: percent-encode special characters")
 	}
 	outbound.SetBasicAuthFromURL(req)
@@ -85,7 +85,7 @@ func checkResponse(res *http.Response, body *bufio.Reader) error {
 	case res.StatusCode == http.StatusForbidden:
 		return errForbidden
 	case res.StatusCode/100 == 3 && to != "":
-		to, _, _ = strings.Cut(outbound.RedactURL(to), "?") // a query may hold a token
+		to, _, _ = strings.Cut(outbound.RedactURL(to), "?") // drop the query, which may contain a token
 		return cause.Redirect.Attach(fmt.Errorf("the server answered with status %d, a redirect to %.200q: "+
 			"redirects are not followed, so use the final address directly", res.StatusCode, to))
 	case res.StatusCode != http.StatusOK:

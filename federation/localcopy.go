@@ -82,7 +82,8 @@ func (f *Follower) load() error {
 	if err != nil {
 		return err
 	}
-	if len(roots) >= len(f.roots) { // keep newer roots in memory that could not be written to disk
+	// f.roots may hold newer roots that could not be written to disk. Do not replace those with a shorter list.
+	if len(roots) >= len(f.roots) {
 		f.roots = roots
 	}
 
@@ -114,7 +115,8 @@ func (f *Follower) setZone(z *Zone) {
 	old := f.Zone()
 	if old != nil && old.Version == z.Version {
 		if bytes.Equal(old.timestampText(), z.timestampText()) {
-			return // nothing has changed; z may be in use already, so it must not be modified
+			// Nothing has changed. Do not modify z, because it may already be in use.
+			return
 		}
 		z.signers = old.signers // only the timestamp is new, so the cache of the countries' parsed keys stays valid
 	}

@@ -20,7 +20,7 @@ const (
 
 // missingKeys is the rate limiter of isNewest.
 type missingKeys struct {
-	sem       chan struct{}              // a mutex whose wait can be cancelled; guards the other fields
+	sem       chan struct{}              // guards the other fields; unlike with a mutex, waiting can be cancelled
 	lastTry   time.Time                  // the end of the last refresh that found no newer zone
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }

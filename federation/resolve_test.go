@@ -52,7 +52,7 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	// A suspension takes effect with the next refresh.
 	fx.setStatus(federation.Suspended)
 	fx.must(fx.follower.Refresh(t.Context()))
-	fx.wantError(errorOf(resolve(0)), resolver.Suspended, `by decision "2027/1": "a reason"`) // even with a cached result
+	fx.wantError(errorOf(resolve(0)), resolver.Suspended, `by decision "2027/1": "a reason"`) // even though a result is cached
 
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.follower.Refresh(t.Context()))

@@ -40,8 +40,9 @@ type Zone struct {
 	Root    *metadata.Metadata[metadata.RootType]
 	Roles   [4]Role // root, targets, snapshot, timestamp
 
-	files   []File    // countries.json, targets, snapshot and timestamp, in this order
-	signers *sync.Map // cache of *proof.Trust by country; shared with other zones of the same Version
+	files []File // countries.json, targets, snapshot and timestamp, in this order
+	// signers caches a *proof.Trust for each country. Zones with the same Version share the cache.
+	signers *sync.Map
 }
 
 // The indexes of Zone.Roles.
@@ -127,7 +128,7 @@ func (z *Zone) ever(code registry.Country) *proof.Trust {
 		return nil
 	}
 
-	known, ok := z.signers.Load("ever " + code) // shares the cache with Signers, under a prefixed key
+	known, ok := z.signers.Load("ever " + code) // Signers uses the same cache, so this key has a prefix
 	if !ok {
 		trust, _ := proof.ParseLogs([]byte(c.EverLines())) // cannot fail: Countries.Validate has parsed the same lines
 		known, _ = z.signers.LoadOrStore("ever "+code, trust)

@@ -110,7 +110,8 @@ const (
 type MisbehaviourError struct {
 	Detail   string
 	Evidence string // path of the evidence file
-	Final    bool   // the log will never be approved again; false if only the registry's clock is wrong
+	// Final is true if the log will never be approved again. It is false if the only fault is the registry's clock.
+	Final bool
 }
 
 func (f *MisbehaviourError) Error() string { return f.Detail }
@@ -195,7 +196,8 @@ func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 // published fetches a node's published checkpoint, including its cosignatures, and verifies the log's signature.
 func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
 	signed, err := node.Checkpoint(ctx)
-	if err != nil { // always Unavailable: a node's error must not end the audit
+	// Report every error as Unavailable, because an error from one node must not end the audit.
+	if err != nil {
 		return c, registry.Errorf(registry.Unavailable, "cannot fetch the checkpoint: %v", err)
 	}
 	if c, err = a.registry.Load().trust.Open(signed); err != nil {
@@ -216,7 +218,8 @@ func (a *Auditor) AuditCheckpoint(ctx context.Context, signedCheckpoint string) 
 	receivedAt := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signedCheckpoint) // verifies the log's signature
 	if err == nil {
-		_, err = proof.ParseCheckpoint(signedCheckpoint) // stricter than Open: refuses size 0 and additional lines
+		// ParseCheckpoint is stricter than Open. It refuses a size of 0, and additional lines.
+		_, err = proof.ParseCheckpoint(signedCheckpoint)
 	}
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)

@@ -26,7 +26,7 @@ const (
 type download struct {
 	node   *client.Client
 	target proof.Checkpoint
-	former storedLog // the log before a restore; zero if there is none
+	former storedLog // the log from before a restore; zero if there is no such log
 }
 
 // batch is a sequence of consecutive leaves, with the log's proven size and root hash after the last of them.
@@ -42,7 +42,8 @@ func (d download) run(ctx context.Context, from int64, batches chan<- batch) err
 	for from < d.target.Size {
 		to := d.target.Size
 		if to-from > batchLeaves {
-			to = from - from%batchLeaves + batchLeaves // proofs for aligned sizes share tiles
+			// End the batch at a multiple of batchLeaves, because the proofs for such sizes share tiles.
+			to = from - from%batchLeaves + batchLeaves
 		}
 
 		var b batch
@@ -129,7 +130,7 @@ func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 		}
 		stored, err := d.former.tile(t.index)
 		if err != nil {
-			continue // a damaged or deleted copy only costs a download
+			continue // the stored tile is damaged or deleted, so it will be downloaded
 		}
 		hashes, err := upper.Tile(merkle.Tile{Level: 1, Index: t.index / tileWidth})
 		if err != nil {

@@ -61,7 +61,8 @@ func (a *Auditor) withState(long context.Context, m *mirror, work func() error) 
 	for {
 		err := m.load(long)
 		if errors.Is(err, registry.Invalid) {
-			_ = a.closeMirror(m.target.Origin) // the next audit rereads the files, which the operator may fix
+			// Close the mirror, so that the next audit rereads the files. The operator may have fixed them by then.
+			_ = a.closeMirror(m.target.Origin)
 			return err
 		}
 		if err == nil {
@@ -122,7 +123,7 @@ func (a *Auditor) closeMirror(origin string) error {
 func (a *Auditor) closeEndedLogs() {
 	for origin, m := range a.mirrors {
 		if m.hasEnded() {
-			_ = a.closeMirror(origin) // its state is only a cache
+			_ = a.closeMirror(origin) // ignore errors, because the mirror's state is only a cache
 		}
 	}
 }

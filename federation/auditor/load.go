@@ -85,7 +85,7 @@ func lacksKeyOf(trust *proof.Trust, signed string) bool {
 	var verifiers []note.Verifier
 	for _, log := range trust.Logs() {
 		for _, key := range log.Keys {
-			verifier, _ := note.NewVerifier(key) // the trust file's parser has checked it
+			verifier, _ := note.NewVerifier(key) // the trust file's parser has already validated the key
 			verifiers = append(verifiers, verifier)
 		}
 	}
@@ -161,7 +161,9 @@ func (m *mirror) load(ctx context.Context) error {
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = m.state.DeleteState() // the state may derive from the bad leaves; if deleting fails, the next load notices
+		// Delete the state, because it may have been built from the bad leaves. If the deletion fails, the next load detects the
+		// problem.
+		_ = m.state.DeleteState()
 		m.setActivity(0)
 		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
 			m.dir.FilePath(leavesFile), err))
@@ -231,12 +233,13 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	}
 
 	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
-		if m.hasEnded() { // anyone can trigger this replay, and it would delay the new log's audit
+		// Stop if the log has ended. Anyone can trigger this replay, which would delay the audit of the new log.
+		if m.hasEnded() {
 			return errEnded(m.target.Origin)
 		}
 		s, err := m.replay(leaves, false)
 		if _, broken := errors.AsType[violation](err); broken || errors.Is(err, audit.ErrUnknownType) {
-			return fmt.Errorf("%w: %v", errBadLeaves, err) // these leaves were valid when audited
+			return fmt.Errorf("%w: %v", errBadLeaves, err) // the leaves were valid when audited, so the file is damaged
 		}
 		if err != nil {
 			return err

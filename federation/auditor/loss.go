@@ -22,7 +22,9 @@ import (
 // LostEntries describes the entries that a registry lost in a restore: those in its former log that are missing from the new one.
 // A loss is not evidence of misbehaviour. The registry may also have lost later entries, which the auditor never saw.
 type LostEntries struct {
-	Former string    // origin of the former log; empty if the auditor has no copy, so the loss is unknown
+	// Former is the origin of the former log. It is empty if the auditor has no copy of that log, and so cannot tell what was
+	// lost.
+	Former string
 	Until  wire.Time // time of the former log's last audited leaf
 
 	// Entries counts the lost entries by type. Seals and root zone versions are excluded, because nobody has to resubmit them.
@@ -144,10 +146,10 @@ const maxLeavesPerMillisecond = 100_000
 
 // leafFinder searches an audited log for leaves in a single pass. It relies on leaf times never decreasing.
 type leafFinder struct {
-	rest *bufio.Reader // the unread leaves, all later than the time field
+	rest *bufio.Reader // the unread leaves, all later than leafFinder.time
 
 	time   int64
-	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals the time field
+	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals leafFinder.time
 }
 
 // has reports whether the log contains leaf. Successive calls must pass leaves in time order.

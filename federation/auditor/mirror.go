@@ -34,8 +34,8 @@ type mirror struct {
 	file      vfs.File         // the leaves file; it may extend beyond the audited leaves
 	audited   proof.Prefix     // size and root of the audited leaves, as stored in auditedFile
 	target    proof.Checkpoint // the largest checkpoint seen; it extends m.audited
-	former    storedLog        // the log before a restore; zero if there is none
-	suspicion *suspicion       // nil if there is none
+	former    storedLog        // the log from before a restore; zero if there is no such log
+	suspicion *suspicion       // nil if no rule violation is suspected
 	failed    error            // once set, no more leaves are validated
 
 	// unverified is set if target was read from disk and its signature could not be verified, because the trust file lacks the
@@ -47,7 +47,7 @@ type mirror struct {
 	log    merkle.Log // the right edge of the Merkle tree
 	rules  audit.Checker
 	loaded bool
-	stale  bool // the load method must discard the state
+	stale  bool // if true, mirror.load must discard the state
 
 	rewindFailed bool // rewinding the former log's state has failed; do not retry
 
@@ -106,7 +106,8 @@ func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 		}
 	}
 
-	if errors.Is(err, audit.ErrUnknownType) { // this release is too old for the leaf, which is not the log's fault
+	// This release is too old to know the leaf's type. The log has done nothing wrong.
+	if errors.Is(err, audit.ErrUnknownType) {
 		m.failed = err
 		return err
 	}

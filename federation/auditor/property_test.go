@@ -231,7 +231,7 @@ func (h *history) restoreAndCrash() {
 // faultyDisk is an errorfs.Injector that can call a hook before each write, and simulate a full disk.
 type faultyDisk struct {
 	mu          sync.Mutex
-	beforeWrite func() // no other write begins while it runs
+	beforeWrite func() // no other write begins while this hook runs
 	filling     bool
 	writesLeft  int
 }

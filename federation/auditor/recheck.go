@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	recheckTiles = 16             // tiles per call; at one call a second, 350 million leaves a day
+	// recheckTiles is the number of tiles checked per call. At one call a second, that is 350 million leaves a day.
+	recheckTiles = 16
 	recheckPause = 24 * time.Hour // between two passes
 
 	// flushEveryTiles is how often a pass's position is flushed to disk. A crash then repeats at most about 15 minutes of work.

@@ -37,11 +37,13 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	m.setActivity(Replaying)
 	m.loaded = false
 
-	_ = a.closeMirror(m.former.origin) // frees memory; if closing fails, reopening fails too
+	// Close the former mirror to free memory. If closing fails, reopening its state will fail too and report the error.
+	_ = a.closeMirror(m.former.origin)
 	err := a.copyFormerState(m)
 	if err == nil {
 		err = s.rewind(ctx, m)
-		m.rewindFailed = isUnusable(err) // copying the state is cheap to retry, but rewinding it is not
+		// Only a failed rewind is remembered. A failed copy is cheap to retry.
+		m.rewindFailed = isUnusable(err)
 	}
 
 	if isUnusable(err) {

@@ -20,7 +20,8 @@ import (
 // subjects, but at least minPassSubjects.
 const passShare = 32
 
-var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need several passes in a test
+// minPassSubjects is a variable so that a test can make a small log need several passes.
+var minPassSubjects int64 = 1 << 18
 
 // removeLost rewinds the state to the shared prefix, which the "log" argument describes. It finds the subjects of the lost
 // leaves, and recomputes them from the shared leaves. If there are many such subjects, it splits them into groups, and makes one

@@ -141,7 +141,7 @@ func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 			}
 
 			h.disk.fillAfter(writes)
-			for range 2 { // the second audit runs with the stores that the first left open
+			for range 2 { // the second audit uses the stores that the first audit left open
 				if err := h.audit(); err != nil && !strings.Contains(err.Error(), "space") {
 					t.Errorf("on a full disk: got %v, want an error that says so", err)
 				}

@@ -24,7 +24,7 @@ const specVersion = "1.0.31"
 // Framework (TUF), and a Board is the content of its root file. The members are people, who sign changes offline. The
 // online key is on a server, and regularly signs that the zone is still current. All keys are Ed25519 keys.
 type Board struct {
-	Members   map[string]jws.Multikey `json:"members"`   // by name; they sign root and targets
+	Members   map[string]jws.Multikey `json:"members"`   // the members' keys, by name; the members sign the root and targets files
 	Threshold int                     `json:"threshold"` // how many members must sign
 	Online    jws.Multikey            `json:"online"`    // signs snapshot and timestamp
 }
@@ -147,6 +147,6 @@ func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, s
 // fileOf encodes m as the file with this name.
 func fileOf[T metadata.Roles](name string, m *metadata.Metadata[T]) federation.File {
 	const indented = true
-	text, _ := m.ToBytes(indented) // cannot fail: the canonical function has encoded the same value
+	text, _ := m.ToBytes(indented) // cannot fail, because canonical() has already encoded the same value
 	return federation.File{Name: name, Text: text}
 }

@@ -109,7 +109,7 @@ func TestSignRejectsNonMemberAndInvalidProposal(t *testing.T) {
 	for name, test := range map[string]struct {
 		signer           string
 		version          int64
-		proposed, signed time.Duration // clock offsets from the zone's publication
+		proposed, signed time.Duration // the time from the zone's publication to the proposal, and to the signing
 		want             registry.Kind
 	}{
 		"the online key":       {signer: "online", version: 2, want: registry.Forbidden},

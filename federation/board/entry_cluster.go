@@ -34,7 +34,7 @@ type NodeConfig struct {
 
 	Country registry.Country // may be empty
 
-	ListedAsVoter bool // the node is in its own voter list, which may be outdated
+	ListedAsVoter bool // true if the node's own list of voters includes it; that list may be outdated
 	Replica       bool
 }
 

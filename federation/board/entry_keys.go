@@ -127,5 +127,5 @@ func hasTakenOver(ctx context.Context, env CountryRequestDependencies, root poli
 	}
 
 	chain, err := longestPolicyChain(ctx, env, root, who.Timeline.Epoch, answers)
-	return len(chain) > 0 || err != nil // err means that two such policies conflict; addPolicyKeys reports that
+	return len(chain) > 0 || err != nil // an error means that two signed policies conflict, which addPolicyKeys reports
 }

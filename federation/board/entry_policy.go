@@ -20,14 +20,16 @@ import (
 // acceptedPolicy is one policy in a verified chain of policies.
 type acceptedPolicy struct {
 	*registry.Policy
-	accepted registry.Millis // when the registry accepted it, according to a node; 0 for the first policy
+	// accepted is when the registry accepted the policy, according to a node. It is 0 for the first policy.
+	accepted registry.Millis
 }
 
 // policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	first   *registry.Policy // nil after a takeover; the chain then starts at the first policy that the operator signed
-	own     []jws.Multikey   // the keys in the cluster's directory
+	// first is nil after a takeover. The chain then starts at the first policy that the new operator signed.
+	first *registry.Policy
+	own   []jws.Multikey // the keys in the cluster's directory
 }
 
 // chain returns the start of the chain. That is the first policy, which is trusted without verification. After a takeover, the
@@ -174,7 +176,8 @@ func warnOfUnknownKeys(env CountryRequestDependencies, root policyRoot, chain []
 // keysInFiles returns the public keys of the key files in dir, without prompting for a passphrase. It skips the nodes'
 // subdirectories, which a server can write to.
 func keysInFiles(dir string) (keys []jws.Multikey) {
-	entries, _ := os.ReadDir(dir) // an unread key only causes a needless warning
+	// Ignore errors. If a key is missed, the only effect is a needless warning.
+	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
@@ -207,7 +210,7 @@ func longestPolicyChain(ctx context.Context, env CountryRequestDependencies, roo
 		for _, entry := range entries {
 			next, err := root.next(chain, entry.JWS)
 			if err != nil {
-				continue // it does not extend the chain
+				continue // this policy does not extend the chain
 			}
 			if other, seen := signed[next.Version]; seen && other != entry.JWS {
 				return nil, fmt.Errorf("%s and another endpoint have different signed policies of version %d: "+

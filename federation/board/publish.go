@@ -107,7 +107,8 @@ func keepPublished(d federation.Dir, files []federation.File) error {
 			continue
 		}
 
-		signedPart := f.Text[bytes.Index(f.Text, []byte(`"signed":`)):] // the last member of the JSON, after the signatures
+		// "signed" is the last member of the JSON object, after the signatures.
+		signedPart := f.Text[bytes.Index(f.Text, []byte(`"signed":`)):]
 		if !bytes.HasSuffix(old, signedPart) {
 			return registry.Errorf(registry.Conflict, "the directory %s has a different %s already, "+
 				"which nodes and resolvers may have fetched, so it cannot be replaced: "+

@@ -20,7 +20,7 @@ func RecommendedAuditorQuorum(auditorCount int) int {
 // responses only if enough witnesses (run by other countries) and auditors have cosigned its transparency log. The result has one
 // line for each problem. The base parameter is the current zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
-	mostWitnesses := 0 // the most witnesses that any one country has
+	mostWitnesses := 0 // the largest number of witnesses of any country
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if !c.Serves() {

@@ -12,7 +12,7 @@ import (
 // Warnings returns the risks that board members should review before signing, in addition to Changes. p must have passed Check.
 func (p *Proposal) Warnings(currentZone *federation.Zone) []string {
 	lines := slices.Concat(quorumWarnings(p.Countries, currentZone), accreditationWarnings(p.Countries, currentZone))
-	_, isValid := p.drafts(currentZone) // keyed by each signer's public key
+	_, isValid := p.drafts(currentZone) // isValid is keyed by the signers' public keys
 	for _, key := range slices.Sorted(maps.Keys(isValid)) {
 		if !isValid[key] {
 			lines = append(lines, fmt.Sprintf(

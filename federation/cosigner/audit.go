@@ -25,7 +25,7 @@ import (
 type AuditEnv struct {
 	Env
 	Say     func(format string, args ...any) // reports progress and findings; it must be safe for concurrent use
-	Timeout time.Duration                    // for each request to a node
+	Timeout time.Duration                    // the timeout for each request to a node
 	Retry   time.Duration                    // how long to retry an unavailable node; ignored if the auditor cosigns
 }
 
@@ -85,7 +85,7 @@ type AuditRunner struct {
 
 	// The fields below are used only by the goroutine that runs AuditRunner.follow.
 	compared string              // origin of the last log that reportLoss has checked
-	loss     auditor.LostEntries // entries lost in the restore that began that log
+	loss     auditor.LostEntries // the entries lost in the restore that began the compared log
 }
 
 const (
@@ -97,7 +97,9 @@ const (
 func (a *AuditRunner) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// Retry, because downloading a long log exceeds a node's per-second rate limit.
 	o := client.Options{Transport: transport, Timeout: a.env.Timeout, Retry: 1500 * time.Millisecond}
-	if a.env.Cosigner == nil { // a cosigner must not block: the node may be waiting for its cosignature
+	// Only an auditor that does not cosign may retry for longer. A cosigner must not block, because the node may be waiting for
+	// its cosignature.
+	if a.env.Cosigner == nil {
 		o.Retry = max(o.Retry, a.env.Retry)
 	}
 	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
@@ -153,7 +155,8 @@ func (a *AuditRunner) follow(ctx context.Context) error {
 		}
 
 		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
-		givesUp := final && a.country == "" // under a root zone, the country may get a new log
+		// Under a root zone, the auditor never gives up, because the country may get a new log.
+		givesUp := final && a.country == ""
 		if a.once || ctx.Err() != nil || givesUp {
 			return err
 		}

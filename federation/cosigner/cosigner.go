@@ -27,7 +27,7 @@ import (
 // Env holds the settings and dependencies of a witness or auditor server.
 type Env struct {
 	Data     string                  // data directory
-	Cosigner *witness.Cosigner       // nil for an auditor of one registry that does not cosign
+	Cosigner *witness.Cosigner       // nil for an auditor that audits one registry and does not cosign
 	Marker   server.FirstStartMarker // written when the server first cosigns for a non-test country
 
 	// The logs to cosign come from TrustFile, or from Zone if TrustFile is nil. Zone.Dir is set automatically.
@@ -45,7 +45,7 @@ type cosigning struct {
 	trust   *proof.Trust          // the trust file version currently in use
 	refused atomic.Pointer[error] // why the changed trust file was rejected
 
-	following *zoneWitness // nil with a trust file
+	following *zoneWitness // nil if a trust file is used
 	watched   watchedLogs
 	budget    auditstore.MemoryBudget // shared by the auditor's state databases
 }

@@ -37,7 +37,8 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
-		a, _ := all.Load(country) // the assignment function stores a runner for each country that it returns
+		// The runner exists, because assign stores one for each country that it returns.
+		a, _ := all.Load(country)
 		return a.(*AuditRunner).auditor.AuditCheckpoint(ctx, signed)
 	}
 
@@ -73,7 +74,8 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	if err == nil {
 		parts.Close = func() error {
 			all.Range(func(_, a any) bool {
-				_ = a.(*AuditRunner).auditor.Close() // its leaves are synced, and its state is only a cache
+				// Ignore errors, because the auditor's leaves are already synced, and its state is only a cache.
+				_ = a.(*AuditRunner).auditor.Close()
 				return true
 			})
 			return nil
@@ -92,7 +94,7 @@ type zoneWitness struct {
 	assign   assignment
 	assigned atomic.Pointer[federation.Zone] // the zone in effect; nil until the first one is applied
 	unused   atomic.Bool                     // the zone unexpectedly assigns no logs to this key
-	work     sync.WaitGroup                  // goroutines started by the assignment
+	work     sync.WaitGroup                  // the goroutines that assign has started
 }
 
 // underZone opens a witness whose logs come from the root zone. The server stops with an error if a zone cannot be applied.

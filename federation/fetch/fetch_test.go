@@ -23,7 +23,7 @@ func serveDNSAnswer(c net.Conn, a netip.Addr) {
 		return
 	}
 
-	const questionAt = 2 + 12 // after the length prefix and the header
+	const questionAt = 2 + 12 // the question follows the length prefix and the header
 	id := m[2:4]
 	nameLength := bytes.IndexByte(m[questionAt:], 0) + 1
 	question := m[questionAt : questionAt+nameLength+4] // name, type and class

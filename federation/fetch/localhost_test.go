@@ -35,7 +35,7 @@ func TestLocalhostIsAllowedOnlyByName(t *testing.T) {
 		}
 	}
 
-	if onlyLoopback("tcp", "192.0.2.1:8080", nil) == nil { // a function call: nothing is dialled
+	if onlyLoopback("tcp", "192.0.2.1:8080", nil) == nil { // this only calls the check, and dials nothing
 		t.Error("onlyLoopback accepted 192.0.2.1, want an error")
 	}
 }

@@ -26,7 +26,8 @@ type route struct {
 	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
 	proxyFor func(*http.Request) (*url.URL, error) // returns the proxy for a request, or nil
 	proxied  bool                                  // the user has chosen to use the proxy
-	byName   bool                                  // if proxied is set, the proxy resolves names and must block private addresses
+	// byName leaves it to the proxy to resolve names and to block private addresses. It applies only if proxied is set.
+	byName bool
 }
 
 // dial is the DialContext of the transport.
@@ -40,7 +41,8 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	}
 
 	conn, err := outbound.NewDialContextFunc(r.direct)(ctx, network, address)
-	if err != nil && proxy != nil { // a proxy is configured but was not used, which may be why the dial failed
+	// A proxy is configured, but this connection did not use it. That may be why the dial failed.
+	if err != nil && proxy != nil {
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}
 	return conn, err

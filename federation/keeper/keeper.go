@@ -36,7 +36,9 @@ type Env struct {
 	Key  jws.Signer     // the online key
 	Once bool           // sign once and exit, without querying any registry
 
-	DirectTransport, GuardedTransport http.RoundTripper // for the endpoints of a test zone and a production zone; unused with Once
+	// DirectTransport connects to the endpoints of a test zone, and GuardedTransport to those of a production zone. Neither is
+	// used if Once is set.
+	DirectTransport, GuardedTransport http.RoundTripper
 
 	Now     func() time.Time
 	Log     *slog.Logger
@@ -52,7 +54,7 @@ type keeper struct {
 	failure  atomic.Pointer[error] // result of the last attempt to sign
 
 	asked      time.Time   // when the zone's endpoints were last queried
-	unanswered bool        // no endpoint served a valid zone in that query
+	unanswered bool        // true if no endpoint served a valid zone in the last query
 	newer      *servedZone // a newer zone from an endpoint, not yet written to Dir
 }
 
@@ -185,7 +187,7 @@ func (k *keeper) handler() http.Handler {
 		default:
 			defer f.Close()
 			w.Header().Set("Content-Type", wire.TypeJSON)
-			_, _ = io.Copy(w, f) // clients detect a truncated file
+			_, _ = io.Copy(w, f) // ignore errors, because clients detect a truncated file
 		}
 	})
 	return mux

@@ -31,7 +31,7 @@ type servedZone struct {
 	*federation.Zone
 	url   string
 	from  federation.Source
-	files []federation.File // in the order of reading
+	files []federation.File // in the order in which they were read
 }
 
 func (z *servedZone) Open(ctx context.Context, name string) (io.ReadCloser, error) {

@@ -76,7 +76,7 @@ func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	for _, log := range trust.Logs() {
 		keys = append(keys, log.Keys...)
 	}
-	for _, w := range trust.Witnesses("") { // all witnesses, for any log
+	for _, w := range trust.Witnesses("") { // "" selects the witnesses of all logs
 		keys = append(keys, w.Key)
 	}
 

@@ -81,7 +81,8 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 	if err != nil {
 		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyTimeout)
 	}
-	_ = connection.SetReadDeadline(time.Time{}) // clear the deadline, whose expiry would cancel the request's context
+	// Clear the deadline. If it expired, it would cancel the request's context.
+	_ = connection.SetReadDeadline(time.Time{})
 
 	a, err := wire.ParseAddCheckpoint(body)
 	if err != nil {

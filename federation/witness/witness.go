@@ -72,7 +72,7 @@ type logState struct {
 	// mu is held from the comparison with the last checkpoint until the next checkpoint is on disk. Without the lock, two
 	// conflicting checkpoints could both be accepted as the successor.
 	mu   sync.Mutex
-	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
+	last atomic.Pointer[proof.Checkpoint] // its Note is empty until the first cosignature
 
 	written  time.Time // when this process last wrote the checkpoint; guarded by mu
 	unproved time.Time // when the file "unproved" was last written; guarded by mu

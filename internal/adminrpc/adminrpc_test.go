@@ -90,10 +90,12 @@ func TestRequestIsRetriedOnlyIfItHadNoEffect(t *testing.T) {
 // Each error is sent both as a problem document and as plain text. The listener uses plain text when it enforces its own limits.
 func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 	for _, c := range []struct {
-		err         error
-		status      int
-		text        string
-		kind, plain registry.Kind // the kind expected for each form; Internal means none
+		err    error
+		status int
+		text   string
+		// kind is the error kind expected from a problem response, and plain the one expected from plain text. Internal means
+		// that the error has no kind.
+		kind, plain registry.Kind
 	}{
 		{registry.Errorf(registry.Conflict, "held"), 409, "held", registry.Conflict, registry.Internal},
 		{grant.Errorf(vault.Invalid, "bad path"), 400, "bad path", registry.Invalid, registry.Invalid},

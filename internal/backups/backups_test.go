@@ -228,7 +228,8 @@ func TestUnfinishedBackupCannotBeDecrypted(t *testing.T) {
 		t.Fatal("a backup that fails its check succeeds")
 	}
 
-	for _, length := range []int{50, 170, 1000, piped.Len()} { // cut in the header, the nonce and a chunk, and after a chunk
+	// Truncate the backup inside the header, inside the nonce, inside a chunk, and after a chunk.
+	for _, length := range []int{50, 170, 1000, piped.Len()} {
 		_, err := readBack(t, piped.Bytes()[:length], identity)
 		if err == nil || !strings.Contains(err.Error(), "damaged or cut off") {
 			t.Errorf("the first %d bytes: %v: expected that they are cut off", length, err)

@@ -96,7 +96,8 @@ func TestMoveAbroadRevealsPrivateAcceptanceOnlyOnRequest(t *testing.T) {
 			}
 		}
 
-		_, line := move(false) // no acceptance, as for a private strand behind a gate
+		// The new country gets no acceptance, just as it gets none for a private strand behind a gate.
+		_, line := move(false)
 		e.runLine("%s", line)
 		expectAcceptances(0)
 

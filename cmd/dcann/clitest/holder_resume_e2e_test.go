@@ -16,7 +16,7 @@ import (
 // peakMemory returns the peak resident memory of a running process, in kB.
 func peakMemory(pid int64) (kB int64) {
 	_, rest, _ := strings.Cut(textOf(fmt.Sprintf("/proc/%d/status", pid)), "VmHWM:")
-	_, _ = fmt.Sscan(rest, &kB) // a failure yields 0, which the caller rejects
+	_, _ = fmt.Sscan(rest, &kB) // if Sscan fails, kB stays 0, which the caller rejects
 	return kB
 }
 

@@ -47,7 +47,8 @@ func TestInterruptedDownloadIsResumed(t *testing.T) {
 		// Without a digest, a download can resume only if the file was last modified more than a second ago.
 		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
 		v.intercept(upstream.serve)
-		p.expectExit(program.ExitUnavailable, "cut off", get...) // the ETag could miss a second write in the same second
+		// The file is too new: its ETag might not change if the file is written again within the same second.
+		p.expectExit(program.ExitUnavailable, "cut off", get...)
 		time.Sleep(2 * time.Second)
 		expectDownload(upstream.serve)
 		expectDownload((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)

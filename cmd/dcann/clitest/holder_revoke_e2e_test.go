@@ -97,7 +97,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs, gate.RestoreOptions{})
 		d.check(err)
 		d.start(v)
-		<-nextSecond // so that a second deposit gets a different receipt
+		<-nextSecond // wait, so that a second deposit gets a different receipt
 
 		// Grants from before the backup are paused, and later ones are missing.
 		p.expectGrants("missing", "missing", "missing", "paused", "revoked")

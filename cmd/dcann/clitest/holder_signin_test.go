@@ -67,7 +67,8 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 			t.Errorf("after adding a strand: got grant %s: expected %s to be reused", again, wider)
 		}
 
-		classes = append(classes, pd+"TelephoneNumber") // no grant covers this class; "home" still stays excluded
+		// No grant covers the added class, but the sign-in must still leave "home" out.
+		classes = append(classes, pd+"TelephoneNumber")
 		signIn("email name")
 
 		// A new matching strand at the second vault gets a grant of its own.

@@ -27,7 +27,7 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		for _, c := range []struct {
-			then  []string // the next subcommand of "dcann grant"
+			then  []string // the "dcann grant" subcommand that the holder runs next
 			wants []string // the final statuses of all grants
 		}{
 			// Revoking ends the grant and its delayed successor.
@@ -45,7 +45,7 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil) // back to normal service
 
-			time.Sleep(2 * time.Second) // so that a newly signed grant gets a different ID
+			time.Sleep(2 * time.Second) // wait, so that a newly signed grant gets a different ID
 			p.mustRun(append(append([]string{"grant"}, c.then...), name)...)
 			arrive()
 			phone.expectGrants(c.wants...)
@@ -54,7 +54,8 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 		// Removing the strand ends the renewal too, even if the vault fails at that moment.
 		for _, vaultFails := range []bool{false, true} {
 			p, id := d.addHolder(v)
-			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault in use
+			// This second strand keeps the vault in use after the first strand is removed.
+			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id)
 			name := string(d.approve(p).name)
 			arrive := v.delayDeposit(t)
 			p.expectExit(program.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
@@ -110,7 +111,7 @@ func TestLaterCommandOverridesDelayedGrantApproval(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		for _, c := range []struct {
-			then  []string // the next subcommand of "dcann grant"
+			then  []string // the "dcann grant" subcommand that the holder runs next
 			wants []string // the final statuses of all grants
 		}{
 			{[]string{"deny"}, []string{"revoked"}},

@@ -125,7 +125,7 @@ func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
 		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
 
 		// The holder's real vault is not skipped, even if the wallet has no record of its gate.
-		d.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
+		d.check(os.Remove(p.file("wallet/gates.json"))) // a new device would not have this file
 		v.injectFault("404", nil)
 		p.expectExit(program.ExitUnavailable, "404", "grant", "list")
 	})

@@ -39,7 +39,8 @@ var undoWays = []undoWay{
 	}},
 	{"wallet recover at a terminal", "apps/holder/recovery.go", func(p *person, _, op string, wasThief bool) {
 		line := "wallet recover --keep-keys ./sheet"
-		answers := "yes\nno\nyes\nno" // prompts: the holder's strand, the theft, the recovery, a grant
+		// The prompts ask about the holder's strand, the theft, the recovery and a grant, in that order.
+		answers := "yes\nno\nyes\nno"
 		if !wasThief {
 			line += " --undo " + op
 			answers = "yes"
@@ -245,7 +246,8 @@ func TestUndoingStrandChangeRestoresFilesAndGrants(t *testing.T) {
 				p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 				p.upload("purchases/new", "boots")
 
-				rogue.Must(0, os.RemoveAll(p.file("wallet/grants"))) // as on a device that did not run the recovery
+				// Remove the saved grants, to simulate a device that did not run the recovery.
+				rogue.Must(0, os.RemoveAll(p.file("wallet/grants")))
 				if found := strings.Count(p.runLine("grant list"), "Corner Shop"); found != c.grants {
 					t.Fatalf("grant list shows %d grants, want %d", found, c.grants)
 				}

@@ -91,7 +91,7 @@ func TestGrantWithUnknownFieldIsRevocableButNotRenewable(t *testing.T) {
 		d.expectShopReads(g, "shoes")
 
 		file := p.file("wallet/grants/" + name)
-		d.check(os.Rename(file+".unreadable", file+".json")) // as the newer release would have saved it
+		d.check(os.Rename(file+".unreadable", file+".json")) // the newer release would have used the .json name
 		p.mustRun("grant", "revoke", "Corner Shop")
 		d.expectShopReads(g, "revoked")
 		p.expectGrants("revoked")

@@ -140,7 +140,8 @@ func TestRestoreFailsIfLatestCheckpointKeyIsUntrusted(t *testing.T) {
 			{"--config SIGNER --trust " + witnessed, program.ExitUsage, "quorum none", ""},
 			{"--config SIGNER --trust " + n.writeFile("none.txt", witness+trust), program.ExitOK, "was restored", ""},
 			{"--config WITNESSED --trust " + witnessed, program.ExitOK, "was restored", ""},
-			{"--config CONFIG --trust " + witnessed, program.ExitOK, "was restored", ""}, // a spare server, which signs nothing
+			// CONFIG describes a spare server, which signs nothing.
+			{"--config CONFIG --trust " + witnessed, program.ExitOK, "was restored", ""},
 			{"--config SIGNER --rehearse SCRATCH --trust " + witnessed, program.ExitOK, "passed", ""},
 			{"--rehearse SCRATCH --trust " + other, program.ExitRefused, "does not know", ""},
 			{"--rehearse SCRATCH --unattended --metrics-file " + metrics, program.ExitRefused, "--trust FILE", "0"},

@@ -38,7 +38,7 @@ func TestServersReportUnusableDataDirectory(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		command    string
-		fills      string // outcome if the disk fills up while the program runs; empty to skip
+		fills      string // the outcome if the disk fills up while the program runs; "" skips this case
 		leftFree   int64  // bytes left free when filling the disk
 		startsFull string // outcome of starting on a full disk
 		readOnly   string // outcome of starting on a read-only disk
@@ -61,8 +61,9 @@ func TestServersReportUnusableDataDirectory(t *testing.T) {
 		"gate": {
 			command: "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
 				"--admin off --min-free 1MiB",
-			fills:      refusesUploads,
-			leftFree:   256 << 10, // with no space, the heartbeat write may fail, and the gate would become unready
+			fills: refusesUploads,
+			// Leave some space. On a completely full disk, the heartbeat write may fail, which would make the gate unready.
+			leftFree:   256 << 10,
 			startsFull: refusesUploads,
 			readOnly:   readOnly,
 			isDamaged:  `exit 1: .*DATA/files.*"format"`,

@@ -15,7 +15,8 @@ func TestPolicyUpdateWarnsIfKeyRightsChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.nodes["xa"].Stop(os.Interrupt)
-		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...) // without a root zone, which would have to list the new key
+		// Restart the node without a root zone, because a root zone would have to list the new key.
+		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...)
 		next := func(flags string) []string { return e.words("policy next --key ./xa/accreditation.pem %s", flags) }
 
 		e.expectExit(program.ExitOK, "does not restrict", next("--service ./next --out ./unused.jwt")...)

@@ -88,7 +88,7 @@ func fieldDocs(t reflect.Type) ([]fieldDoc, error) {
 			return nil, fmt.Errorf("%s.%s has missing or unknown tags: see \"A new setting\" in ARCHITECTURE.md", t, declared.Name)
 		case field.Doc != nil:
 			docs = append(docs, fieldDoc{[]string{declared.Name}, field.Doc.Text()})
-		case len(docs) > 0 && strings.Contains(docs[len(docs)-1].text, declared.Name): // shares the previous field's comment
+		case len(docs) > 0 && strings.Contains(docs[len(docs)-1].text, declared.Name): // this field shares the previous field's comment
 			docs[len(docs)-1].fields = append(docs[len(docs)-1].fields, declared.Name)
 		default:
 			return nil, fmt.Errorf("%s.%s needs a comment, which becomes its section of the manual", t, declared.Name)

@@ -20,7 +20,7 @@ type traffic struct {
 	mu          sync.Mutex
 	requests    []string // METHOD PATH?QUERY
 	connections map[string]int
-	zoneDone    bool     // the zone's timestamp has been served
+	zoneDone    bool     // true once the zone's timestamp has been served
 	early       []string // the requests that began before zoneDone was set
 }
 
@@ -44,7 +44,8 @@ func (tr *traffic) pass(w http.ResponseWriter, r *http.Request, backend http.Han
 
 	time.Sleep(300 * time.Millisecond)
 	if r.URL.Path == "/timestamp.json" {
-		time.Sleep(time.Second) // let all requests that do not wait for the zone finish first
+		// Delay the zone, so that every request that does not wait for it finishes first.
+		time.Sleep(time.Second)
 		tr.mu.Lock()
 		tr.zoneDone = true
 		tr.mu.Unlock()

@@ -70,7 +70,8 @@ func (f *fieldTest) recordValues(kind registry.RecordKind) fieldValues {
 func (f *fieldTest) passportValues(strand registry.Digest) fieldValues {
 	values := f.recordValues(registry.Passport)
 	values[".Keys.Use"] = []any{[]registry.Use{registry.UseGrant}, []registry.Use{registry.UseAuth}}
-	slices.Reverse(values[".Keys.Retired"]) // keys start out unretired, as DID documents omit a retired key's uses
+	// Make the keys unretired at first, because a DID document omits the uses of a retired key.
+	slices.Reverse(values[".Keys.Retired"])
 	values[".Strands"] = []any{[]registry.Digest{strand}, []registry.Digest{registry.NewDecoy()}}
 	for _, field := range []string{".Name", ".LEI", ".Jurisdiction", ".Roles", ".Domain", ".Endpoints", ".Uses"} {
 		values[field] = otherKind

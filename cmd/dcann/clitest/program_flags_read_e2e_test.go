@@ -97,20 +97,21 @@ func TestGlobalFlags(t *testing.T) {
 // references holds everything that a top-level declaration, or a part of one, refers to.
 type references struct {
 	uses    []types.Object
-	dynamic []string // the names of the interface methods that it calls
+	dynamic []string // the names of the interface methods that the declaration calls
 	flags   []string
 	texts   []string // its string literals
 
 	from, to       token.Position
 	returnsCommand bool
-	isConstructor  bool // it constructs a command, so the walk from a parent command stops here
+	// isConstructor is true if the declaration constructs a command. The walk from a parent command stops at such a declaration.
+	isConstructor bool
 }
 
 // declaration is a function, a method or a variable of the command line's packages.
 type declaration struct {
 	references
-	arguments references     // the arguments that callers pass to it
-	wrappers  []types.Object // the functions that its result is passed to
+	arguments references     // the arguments that callers pass to the function
+	wrappers  []types.Object // the functions that receive this function's result
 }
 
 type callGraph map[types.Object]*declaration

@@ -166,7 +166,7 @@ func (f guardFixture) checkGuards(c *cobra.Command, a action) {
 		}
 	}
 
-	isBenchmark := strings.HasPrefix(c.CommandPath(), "dcann bench") // a benchmark just counts failed requests
+	isBenchmark := strings.HasPrefix(c.CommandPath(), "dcann bench") // a benchmark does not stop at a failed request, but counts it
 	if listsFlag(c, "retry") && !isBenchmark {
 		code, output, took := run(withFlag(callingServer(args, freeAddress(t), filepath.Join(f.sockets, "none")), "--retry", "40s"))
 		if code != program.ExitUnavailable || took < 30*time.Second {

@@ -22,7 +22,8 @@ func TestStartupFailureIsLoggedAsJSON(t *testing.T) {
 				fail := func(flags string) (code int, log, last string) {
 					var stdout, stderr strings.Builder
 					args := append(strings.Fields(command+" "+flags), "--data", notDirectory)
-					env := []string{"DCANN_PORT=1", "DCANN_RESOLVER_PORT=1"} // Kubernetes sets such variables. Each causes a warning.
+					// Kubernetes sets variables like these, and each one causes a warning.
+					env := []string{"DCANN_PORT=1", "DCANN_RESOLVER_PORT=1"}
 					code = run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)
 					lines := strings.Split(strings.TrimSpace(stderr.String()), "\n")
 					return code, stderr.String(), lines[len(lines)-1]

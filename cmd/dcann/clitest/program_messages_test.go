@@ -94,7 +94,7 @@ func joinedLiterals(node ast.Node) string {
 		return joinedLiterals(sum.X) + joinedLiterals(sum.Y)
 	}
 	if literal, ok := node.(*ast.BasicLit); ok && literal.Kind == token.STRING {
-		text, _ := strconv.Unquote(literal.Value) // the parser has validated it
+		text, _ := strconv.Unquote(literal.Value) // the parser has already validated the literal
 		return text
 	}
 	return "…"

@@ -65,7 +65,7 @@ func directWrites(t *testing.T, source string) (found []string) {
 		if selector, ok := n.(*ast.SelectorExpr); ok {
 			pkg, _ := selector.X.(*ast.Ident)
 			name := pkg.String() + "." + selector.Sel.Name
-			if writingCall.MatchString(name) && name != "outfile.Replace" { // a constant, not a function
+			if writingCall.MatchString(name) && name != "outfile.Replace" { // outfile.Replace is a constant
 				found = append(found, name)
 			}
 		}

@@ -97,7 +97,8 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			tr.validate(got)
 		}
 
-		if !got.hit && isVirtual() { // in real time, the baseline may have an incidental retry
+		// In real time, the baseline run may have retried a request by chance, so this check applies only in virtual time.
+		if !got.hit && isVirtual() {
 			f.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
 		if rule.Fault.Lost && isWrite(tr.baseline.requests[rule.Skip]) {
@@ -128,7 +129,8 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 func TestFailedRequestNeverCausesFalseSuccess(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
-			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name appears in paths, which some flags split at commas
+			// Remove commas, because the test's name appears in paths, and some flags split their values at commas.
+			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) {
 				inBubble(t, func(t *testing.T) { newProxyFixture(t, nil).runAction(name, table[name], everyRequest) })
 			})
 		}
@@ -198,7 +200,7 @@ func nginxFrontend(t *testing.T) frontend {
 				handle = "return 444" // nginx hangs up
 			case http.StatusFound:
 				handle += " /maintenance"
-			case http.StatusOK: // serve a static file, so that the response has an ETag as a gate's does
+			case http.StatusOK: // serve a static file, so that the response has an ETag, like a gate's response
 				writeText(t, filepath.Join(pages, fault.Name), fault.Body)
 				handle = fmt.Sprintf("default_type %q; alias %q", fault.Type, filepath.Join(pages, fault.Name))
 			}

@@ -182,7 +182,8 @@ func TestProviderCanManageGateFromCommandLine(t *testing.T) {
 		t.Error("the log has an invitation or the name of a file")
 	}
 
-	f.until(func() error { // a call is logged after its response
+	// Poll, because the gate logs a call only after it has responded.
+	f.until(func() error {
 		for _, call := range []string{"invite", "block", "files/remove"} {
 			if !regexp.MustCompile(`"operator's call" \S.* call="POST /v1/` + call + `" arguments=.* outcome=done`).MatchString(f.log()) {
 				return errors.New("the log lacks the call " + call)

@@ -35,7 +35,8 @@ func checkCloneBackupCausesNoHold(t *testing.T, name string) {
 	s.start()
 	backUp := func() { c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config) }
 	backUp()
-	plantBackupFromClone(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // for a gate, this is a change file of the journal
+	// For a gate, the first file is one of the journal's change files.
+	plantBackupFromClone(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0])
 
 	for range 2 {
 		s.stop()

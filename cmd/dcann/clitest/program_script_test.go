@@ -91,7 +91,7 @@ func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string
 	requireUsage(ts, neg, len(args) > 2 && args[1] == "dcann", "start NAME dcann …")
 	server := startCommand(s.T, s.env(ts), args[2:]...)
 	s.servers[args[0]] = server
-	ts.Defer(func() { server.Stop(os.Interrupt) }) // stop it before its directory is removed
+	ts.Defer(func() { server.Stop(os.Interrupt) }) // stop the server before its directory is removed
 	synctest.Wait()
 }
 

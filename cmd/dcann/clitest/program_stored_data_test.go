@@ -130,7 +130,8 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 
 	// With "--to -", the command fails but still writes the backup. If it wrote nothing, the pipeline's last command would
 	// silently store an empty file.
-	var piped strings.Builder // commandResult trims stdout, but a backup may end in a whitespace byte
+	// Keep an exact copy of stdout. A backup may end in a whitespace byte, which commandResult would trim.
+	var piped strings.Builder
 	c.stdoutCopy = &piped
 	backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
 	c.stdoutCopy = nil
@@ -163,7 +164,7 @@ func checkLossIsNoticed(t *testing.T, name string) {
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "will be refused", "has run before")
 
 	var refusal commandResult
-	for range 2 { // the retry by a service manager must fail too
+	for range 2 { // a second start, such as a service manager's retry, must fail too
 		refusal = c.resultOf("%s --config %s", s.words, s.config)
 		if refusal.code == program.ExitOK || !strings.Contains(refusal.stderr, "has run before") {
 			t.Fatalf("a start without data: exit code %d, %s: expected a refusal", refusal.code, refusal.stderr)

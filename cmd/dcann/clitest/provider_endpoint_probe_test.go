@@ -26,7 +26,7 @@ func TestNewPrimaryEndpointIsProbed(t *testing.T) {
 		// Each case starts from the endpoints that the previous case has set.
 		for _, c := range []struct{ endpoints, says string }{
 			{closed + "," + gate, noResponse + " " + closed + " within 3s: connection refused"},
-			{closed, "!" + noResponse}, // not probed, as the first endpoint is unchanged
+			{closed, "!" + noResponse}, // no probe is sent, because the first endpoint is unchanged
 			{silent, noResponse + " " + silent + " within 3s: no answer in time"},
 			{gate + "v2/," + closed, "!" + noResponse},
 			{"urn:ietf:rfc:4918=" + closed, "!" + noResponse},

@@ -37,7 +37,7 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 
 		// Whole, partial and conditional reads.
 		name := c.mustDepositGrant()
-		c.expectShopRead(name, "") // no refusal: the read succeeds
+		c.expectShopRead(name, "") // "" means that the read must succeed
 		token, err := c.Token(ctx)
 		f.check(err)
 		for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {

@@ -209,7 +209,7 @@ func TestGateSurvivesFullDisk(t *testing.T) {
 	})
 
 	name := c.mustDepositGrant()
-	c.expectShopRead(name, "") // no refusal: the read succeeds
+	c.expectShopRead(name, "") // "" means that the read must succeed
 	_, err := c.Revoke(t.Context(), name)
 	f.check(err)
 

@@ -59,7 +59,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 
 	f.start("--store", store)
 	f.check(os.Remove(f.dataFile("gate.db")))
-	c.expectShopRead(kept, "") // no refusal: the read succeeds
+	c.expectShopRead(kept, "") // "" means that the read must succeed
 	c.expectShopRead(revoked, grant.Revoked)
 }
 
@@ -226,7 +226,7 @@ func TestErasureNeedsConfirmationIfOrphansAreUnknown(t *testing.T) {
 		proxy := f.proxies["operator"]
 
 		proxy.ClearRule()
-		f.mustRun(erase) // with nothing to delete, it does not prompt
+		f.mustRun(erase) // there is nothing to delete, so the command does not prompt
 		requests, _ := proxy.ClearRule()
 		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
 

@@ -205,7 +205,8 @@ func TestGateRestoreCanSkipAbandonedTimeline(t *testing.T) {
 		f.expectGate(program.ExitOK, "restored", "restore", data, journal, dir)
 		f.start(data, journal)
 		f.backUpTo(dir, "-whole-", "--journal", journal)
-		time.Sleep(3 * time.Second) // a gate rejects sign-ins that have the restore's timestamp
+		// Wait, because a gate rejects a sign-in that has the same timestamp as the restore.
+		time.Sleep(3 * time.Second)
 		f.client().mustRevoke(name)
 		f.stop(os.Interrupt)
 
@@ -258,7 +259,8 @@ func TestGateRestoreRecoversRevocationAfterDiskRollback(t *testing.T) {
 		f.expectGate(program.ExitOK, "1 grants are paused", "restore", "--data", f.file("paused"), dir)
 		f.expectGate(program.ExitOK, `"paused": 0`, "restore", "--data", f.file("new"), "--accept-journal-copy", copied, "-o", "json", dir)
 		f.start("--data", f.file("new"))
-		time.Sleep(3 * time.Second) // a gate rejects sign-ins that have the restore's timestamp
+		// Wait, because a gate rejects a sign-in that has the same timestamp as the restore.
+		time.Sleep(3 * time.Second)
 		c.expectShopRead(revived, grant.Revoked)
 	})
 }

@@ -42,7 +42,7 @@ func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 	// Start the first of two gates, the "sibling". Clients talk to the gate whose addresses are in f.ready.
 	f.start(append(shared, "--data", f.file("sibling"), "--revocations", f.file("sibling.revocations"), "--admin", "off")...)
 	sibling := f.ready.Load()
-	c.expectShopRead(name, "") // no refusal: the read succeeds
+	c.expectShopRead(name, "") // "" means that the read must succeed
 	shop := c.shopSession(name)
 	_, err := c.readFile(shop, "a.txt") // the shop obtains a token from the sibling
 	f.check(err)

@@ -34,7 +34,7 @@ func TestCustomerCanBeBilledAndErased(t *testing.T) {
 		f.expectGate(program.ExitOK, "by "+alice, "invitation", "list")
 		f.expectGate(program.ExitOK, ",'=Anna Berg,'@plus,5,,redeemed,", "invitation", "list", "-o", "csv")
 		name := c.mustDepositGrant()
-		c.expectShopRead(name, "") // no refusal: the read succeeds
+		c.expectShopRead(name, "") // "" means that the read must succeed
 
 		// Old versions count against the quota of 5 bytes, and appear on the bill.
 		f.check(c.put("a.txt", "again"))
@@ -42,7 +42,8 @@ func TestCustomerCanBeBilledAndErased(t *testing.T) {
 			t.Errorf("a vault full of versions: %v: expected a quota error that says when there is room again", err)
 		}
 
-		f.until(func() error { // a read is counted after its response
+		// Poll, because the gate counts a read only after it has responded.
+		f.until(func() error {
 
 			// The columns after the date are: a quota of 5 bytes, no file quota, 1 folder, 1 grant, 1 file, 5 bytes stored and 5
 			// bytes deleted. The columns after the month are: peak bytes (10), bytes sent (5) and bytes received (10).

@@ -44,6 +44,6 @@ func TestDamagedGateFileCanBeRecoveredFromBackup(t *testing.T) {
 		// Moving the good copy into place repairs the gate.
 		f.check(os.Rename(filepath.Join(f.file("scratch"), "files", blob[:1], blob), blobs[0]))
 		f.expectGate(program.ExitOK, "no damaged files", "file", "damaged", "--scrub")
-		c.expectShopRead(c.mustDepositGrant(), "") // no refusal: the read succeeds
+		c.expectShopRead(c.mustDepositGrant(), "") // "" means that the read must succeed
 	})
 }

@@ -27,7 +27,8 @@ type row struct {
 	key     merkle.Key
 	opening merkle.Opening
 	note    audit.SubjectState
-	inMap   [sizeBytes + openingBytes]byte // a merkle.Row with the opening as of Update.top
+	// inMap is a merkle.Row. It holds the opening that the subject had when Update.top was computed.
+	inMap   [sizeBytes + openingBytes]byte
 	stored  bool
 	changed bool
 }

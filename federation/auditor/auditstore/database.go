@@ -80,7 +80,8 @@ func (d *database) openPebble() error {
 		return pebbledisk.WrapFileError(err)
 	}
 	lock, err := pebble.LockDirectory(d.dir, d.fs)
-	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem { // closeAfterRecovery still holds the lock
+	// An error that is not from the system means that closeAfterRecovery still holds the lock.
+	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem {
 		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
 	}
 	if err != nil {
@@ -128,9 +129,10 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		DisableWAL:                  true, // the leaves file serves as the WAL
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
 		MemTableStopWritesThreshold: memTables - 1,
-		L0CompactionThreshold:       8, // 8 means four sublevels; more would slow reads, and fewer would add compactions
-		L0StopWritesThreshold:       32,
-		Logger:                      quietLogger{},
+		// A threshold of 8 allows four sublevels. More sublevels would slow down reads, and fewer would cause more compactions.
+		L0CompactionThreshold: 8,
+		L0StopWritesThreshold: 32,
+		Logger:                quietLogger{},
 	}
 	o.Cache, o.MemTableSize = d.budget.acquire(d)
 	d.disk.Configure(o)

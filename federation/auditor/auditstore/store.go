@@ -34,7 +34,7 @@ func damaged(format string, args ...any) error {
 type Head struct {
 	audit.Position
 	LogRoot merkle.Hash
-	Purpose [32]byte // opaque tag by which the caller recognises why it built this state
+	Purpose [32]byte // an opaque tag in which the caller records why it built this state
 
 	// Subjects and mapRoot are set by the store, not by the caller.
 	Subjects int64

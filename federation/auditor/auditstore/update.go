@@ -13,7 +13,7 @@ import (
 type Update struct {
 	rows   loadedRows
 	top    merkle.Map
-	edited []merkle.Key  // subjects edited since top was computed
+	edited []merkle.Key  // the subjects edited since Update.top was computed
 	batch  *pebble.Batch // holds the new hashes of changed buckets
 }
 
@@ -144,7 +144,8 @@ func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.TileSegment) error
 			return err
 		}
 
-		kept := hashes[:p.At*len(merkle.Hash{})] // drop any hashes of the former log that a rewind has left
+		// Keep only the first p.At hashes. After a rewind, the tile may still end in hashes of the former log.
+		kept := hashes[:p.At*len(merkle.Hash{})]
 		put(batch, tileKey(p.Level, p.Index), append(kept, p.Hashes...))
 	}
 	return nil

@@ -41,7 +41,8 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 		return nil
 	}
 
-	return eachTyped(s, c, func(f *pflag.Flag, value string) error { // check the raw value, because a list flag drops an empty one
+	// Check the values as they were typed, because a list flag drops an empty value.
+	return eachTyped(s, c, func(f *pflag.Flag, value string) error {
 		if value == "" && neverEmpty.MatchString(f.Name) {
 			return errtag.Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}

@@ -14,7 +14,8 @@ const EffectAnnotation = "effect"
 
 // The values of EffectAnnotation.
 const (
-	Reads     = "reads, and changes nothing at another party" // such a command's errors go through program.WrapLookupError
+	// Reads marks a read-only command. The errors of such a command go through program.WrapLookupError.
+	Reads     = "reads, and changes nothing at another party"
 	Adds      = "adds something, or makes a change that is easily redone"
 	Commits   = "gives access or makes a commitment, and can ask first"
 	Loses     = "can lose something, and asks before it does"

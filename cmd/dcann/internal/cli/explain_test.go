@@ -41,7 +41,7 @@ func TestHintsArePrintedInEveryOutputFormat(t *testing.T) {
 			print()
 
 			got := jsontext.Value(stderr.String())
-			_ = got.Compact() // fails and changes nothing if the output is not JSON
+			_ = got.Compact() // if the output is not JSON, Compact fails and leaves it unchanged
 			if !strings.HasSuffix(string(got), want) {
 				t.Errorf("%s: got %q: expected %q", name, got, want)
 			}

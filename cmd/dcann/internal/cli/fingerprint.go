@@ -48,7 +48,7 @@ func keyNamed(s *program.Session, value string) string {
 		file = value
 	}
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return value // a pipe cannot be read twice
+		return value // do not read a pipe here, because it can be read only once
 	}
 	public, _, err := s.Keyring().ResolvePublicKey(file)
 	if err != nil {

@@ -46,7 +46,7 @@ func SuggestCommand(c *cobra.Command, args []string) string {
 	return input.FormatSuggestions(near)
 }
 
-var seeHelp = errtag.New("See %s --help") // the argument is the command's path
+var seeHelp = errtag.New("See %s --help") // %s is the command's path
 
 // FlagUsageError turns a flag parsing error into a usage error that points to the command's help.
 func FlagUsageError(c *cobra.Command, err error) error {

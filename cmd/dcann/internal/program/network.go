@@ -24,14 +24,14 @@ import (
 // clients and transports share their connections, which stay open until Close.
 type Network struct {
 	session *Session
-	tls     *pemfile.WatchedFile[*tls.Config] // caches the TLSConfig method's result; nil before its first call
+	tls     *pemfile.WatchedFile[*tls.Config] // the cached result of TLSConfig; nil until TLSConfig is first called
 	refused atomic.Bool
 
 	mu      sync.Mutex
 	shared  *sharedTransports        // nil before first use
 	windows *listretry.OutageTracker // nil before first use
 
-	life       context.Context // context for work started with the Go method
+	life       context.Context // the context for goroutines that Network.Go starts
 	end        context.CancelFunc
 	background sync.WaitGroup
 }

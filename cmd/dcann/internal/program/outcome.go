@@ -14,7 +14,9 @@ import (
 
 // outcome records the events of a run that FinishCommand must report, even if the command itself succeeds.
 type outcome struct {
-	typedTrust, typedPassphrase bool // set only by command-line flags, since environment variables may go unused
+	// typedTrust and typedPassphrase are true only for flags on the command line. An environment variable is allowed to go
+	// unused.
+	typedTrust, typedPassphrase bool
 	usedPassphrase              atomic.Bool
 	unproved                    error
 	parent                      *Session // see NewIsolatedSession

@@ -20,12 +20,12 @@ import (
 // makes a new one, so that tests can run in parallel.
 type Session struct {
 	Stdin   io.Reader
-	Stdout  io.Writer // only the command's result, because scripts read it
+	Stdout  io.Writer // gets only the command's result, because scripts read it
 	Stderr  io.Writer // progress, explanations, errors
 	Env     map[string]string
 	Now     func() time.Time
 	Version string // this binary's version
-	Release string // the release number, which Version may lack
+	Release string // the release number; Version does not always include it
 	AtEnd   func() // if set, called after all output, before the process exits
 
 	// LogsJSON is set in a server with log-format json. Each message, and the final error, is then one line of JSON.
@@ -54,7 +54,7 @@ type Session struct {
 	Yes            bool          // --yes, for commands that prompt
 	Zone           ZoneFlags     // read from the environment in commands that lack these flags
 
-	Outbox *wallet.Outbox // set once a writing command has opened it
+	Outbox *wallet.Outbox // nil until a command that writes has opened the outbox
 
 	targets map[string]OutputKind // output paths that the root command has checked
 	outcome outcome

@@ -144,7 +144,7 @@ func (s *Session) AddOutputPath(kind OutputKind, path string, otherArgs []string
 
 	var err error
 	switch kind {
-	case ResultsFile: // an earlier result file may be this run's input list
+	case ResultsFile: // this run's input list may itself be an earlier results file
 		err = s.checkNotInput(path, otherArgs...)
 	case ReadyFile, MetricsFile, SampleFile, EditedFile:
 		err = s.checkNotInput(path)
@@ -167,7 +167,7 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	})
 	same := false
 	for _, name := range inputs {
-		in, _ := os.Stat(name) // SameFile is false for nil
+		in, _ := os.Stat(name) // on error, the result is nil, for which os.SameFile returns false
 		same = same || os.SameFile(in, out)
 	}
 	if stdin, ok := s.Stdin.(fs.File); ok {

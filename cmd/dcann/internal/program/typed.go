@@ -145,7 +145,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "frequency":
 		return input.NormaliseFrequency(typed), nil
 	case "country", "jurisdiction":
-		if f.Value.Type() == "string" { // "dcann zone" has a --country that lists files
+		if f.Value.Type() == "string" { // skip the --country flag of "dcann zone", which lists files
 			country, err := input.ParseCountry(typed)
 			return string(country), err
 		}
@@ -214,7 +214,8 @@ type typedList struct {
 // NormaliseFlagInput wraps the flags' values so that command-line input is parsed as by SetFlag.
 func NormaliseFlagInput(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
-		if f.Value.Type() == "YAML" { // not wrapped: the config file reader must recognise the type
+		// Do not wrap a YAML value, because the config file reader must recognise its type.
+		if f.Value.Type() == "YAML" {
 			return
 		}
 
@@ -224,7 +225,8 @@ func NormaliseFlagInput(flags *pflag.FlagSet) {
 		} else {
 			f.Value = value
 		}
-		if slices.Contains([]string{"0s", "[]"}, f.DefValue) { // pflag's help hides these defaults only for its own types
+		// pflag's help omits these empty defaults only for its own types, so clear them for the wrapped value.
+		if slices.Contains([]string{"0s", "[]"}, f.DefValue) {
 			f.DefValue = ""
 		}
 	})

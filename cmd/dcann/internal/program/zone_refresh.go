@@ -33,7 +33,7 @@ type sharedZone struct {
 type zoneRefresh struct {
 	follower *federation.Follower
 	began    time.Time
-	done     chan struct{} // closed once err is set
+	done     chan struct{} // closed when the refresh ends; read err only after that
 	err      error
 	reported atomic.Bool // a caller has received the result
 }
@@ -152,7 +152,8 @@ func (s *Session) newFollower() (*federation.Follower, error) {
 	zones := filepath.Join(string(s.Wallet), "zones")
 	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
 	followed, _ := os.ReadDir(zones)
-	for _, entry := range followed { // reuse the cache that already has this root, even if it began with an older one
+	// Reuse a cache that already has this root, even if that cache was created with an older root.
+	for _, entry := range followed {
 		if d := federation.Dir(filepath.Join(zones, entry.Name())); d.HasRoot(c.Root) {
 			c.Dir = d
 		}

@@ -133,7 +133,8 @@ func (b BackupSettings) Check() error {
 	if _, err := s3.NewTransport(b.S3Options()); err != nil {
 		return err
 	}
-	if b.server.CredentialsFile == "" { // the backup job may have AWS_ variables that this process lacks
+	// Check the credentials only if they are in a file. The backup job may have AWS_* variables that this process lacks.
+	if b.server.CredentialsFile == "" {
 		return nil
 	}
 	_, err := s3.Connect(b.S3Options())

@@ -81,7 +81,8 @@ func (s *Settings) problems() []error {
 	_, logErr := s.Common.logHandler()
 	all := []error{s.Role.Load(s), logErr, s.Backups.Check(),
 		checkCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
-	if err := s.checkReadyFile(); !errors.Is(err, os.ErrPermission) { // this user may have fewer rights than the server
+	// Ignore a permission error, because the current user may have fewer rights than the server.
+	if err := s.checkReadyFile(); !errors.Is(err, os.ErrPermission) {
 		all = append(all, err)
 	}
 	if s.kind.OrgSetting != "" {
@@ -102,7 +103,7 @@ func (s *Settings) problems() []error {
 }
 
 func sameFile(a, b string) bool {
-	first, _ := os.Stat(a) // SameFile is false for nil
+	first, _ := os.Stat(a) // on error, the result is nil, for which os.SameFile returns false
 	second, _ := os.Stat(b)
 	return os.SameFile(first, second)
 }

@@ -18,7 +18,7 @@ import (
 type Kind struct {
 	Name        string // used in messages, environment variables and "dcann config check --server"
 	Title       string // the systemd unit's description; default: "DCANN, " + Name
-	CommandName string // the command that runs it, without "dcann"; default: Name
+	CommandName string // the command that runs the server, without "dcann"; default: Name
 
 	// Exactly one of these constructors is set.
 	New           func() Role
@@ -28,8 +28,10 @@ type Kind struct {
 	// server.
 	OrgSetting string
 
-	DefaultAddress string        // the default listen address; if empty, listening is optional
-	UsesListenFlag bool          // "listen" is the setting, and "http" is its alias; false swaps the two
+	DefaultAddress string // the default listen address; if empty, listening is optional
+	// UsesListenFlag names the address setting "listen", with "http" as an alias. If it is false, "http" is the name and "listen"
+	// the alias.
+	UsesListenFlag bool
 	Grace          time.Duration // the default of --shutdown-grace
 	FewConnections bool          // the server is not public, so few clients connect
 
@@ -45,10 +47,11 @@ type Kind struct {
 	// already have set that variable for another server.
 	HasShortEnvName func(setting string) bool
 
-	LogFormatFromOutput bool          // --log-format defaults to --output
-	Watchdog            time.Duration // if set, systemd waits for startup, and restarts the server after this long without a heartbeat
-	HasSecretsFile      bool          // the unit reads variables from a file beside the configuration
-	HasBackups          bool          // the server has the backup settings
+	LogFormatFromOutput bool // --log-format defaults to --output
+	// Watchdog, if set, makes systemd wait for startup. systemd then restarts the server if it sends no heartbeat for this long.
+	Watchdog       time.Duration
+	HasSecretsFile bool // the unit reads variables from a file beside the configuration
+	HasBackups     bool // the server has the backup settings
 
 	// StorePattern is a glob that matches the server's store: the file or directory that the server must not lose. The pattern is
 	// relative to the data directory. It is empty if the data directory holds only caches.

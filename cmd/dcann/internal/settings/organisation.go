@@ -22,7 +22,8 @@ type OrgSettings struct {
 	Setting          string // Kind.OrgSetting
 	Contact, Monitor string
 	Registries       RegistrySettings
-	Signer           grant.Signer // set once the files are read; has a key ID only if sign-key names one
+	// Signer is set once the files have been read. It has a key ID only if the sign-key setting names one.
+	Signer grant.Signer
 
 	// KeyFile tracks the current contents of the sign-key file, for a server that reloads its key.
 	KeyFile *pemfile.WatchedFile[jws.PrivateKey]

@@ -29,7 +29,7 @@ const (
 func AnnotateFlags(flags *pflag.FlagSet, annotation string, flagNames ...string) {
 	for _, name := range flagNames {
 		if err := flags.SetAnnotation(name, annotation, nil); err != nil {
-			panic(err) // there is no such flag
+			panic(err) // fails only if there is no such flag
 		}
 	}
 }
@@ -97,7 +97,8 @@ func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 			return path
 		}
 
-		literal := start // the rest of the path, such as a socket, may not exist yet
+		// Check only the start of the path. The rest, such as a socket, may not exist yet.
+		literal := start
 		if f.Name == "data" {
 			literal = path
 		}

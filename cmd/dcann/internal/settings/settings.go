@@ -33,9 +33,10 @@ type Settings struct {
 	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// The role may set these.
-	Marker   server.FirstStartMarker // see SetPreviousRunMarker
-	Unit     Unit                    // extra needs of the systemd unit, such as writable directories; set by Check
-	Warnings []string                // valid but unsafe settings, which "dcann config check" reports
+	Marker server.FirstStartMarker // see SetPreviousRunMarker
+	// Unit holds what else the systemd unit needs, such as writable directories. Check sets it.
+	Unit     Unit
+	Warnings []string // valid but unsafe settings, which "dcann config check" reports
 	// Forecast returns the errors or Warnings that the server is expected to hit at its next start. Only "dcann config check"
 	// calls it.
 	Forecast func(*Settings) []error

@@ -23,7 +23,8 @@ func (s ByteSizeFlag[T]) String() string {
 	}
 	n := *s.Bytes
 	unit := "B"
-	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // no rounding, because the text may be parsed again
+	// Use a larger unit only if it needs no rounding, because the text may be parsed again.
+	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} {
 		if n%1024 != 0 {
 			break
 		}

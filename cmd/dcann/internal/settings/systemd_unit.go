@@ -19,12 +19,13 @@ type Unit struct {
 	Arguments         string // the program's arguments, quoted for a unit file
 
 	// Watchdog, if set, is the longest time that the server may go without sending systemd a heartbeat.
-	Watchdog  time.Duration
-	Grace     time.Duration // shutdown-delay plus shutdown-grace
-	Waits     bool          // startup completes only once other servers respond
-	Founds    bool          // the server records, outside its data directory, that its registry was bootstrapped
-	Remembers bool          // the server keeps a marker file, outside its data directory, to show that it has run
-	Secrets   string        // an EnvironmentFile, or ""
+	Watchdog time.Duration
+	Grace    time.Duration // shutdown-delay plus shutdown-grace
+	Waits    bool          // startup completes only once other servers respond
+	// Founds is true if the server records, outside its data directory, that its registry was bootstrapped.
+	Founds    bool
+	Remembers bool   // the server keeps a marker file, outside its data directory, to show that it has run
+	Secrets   string // an EnvironmentFile, or ""
 }
 
 // Write writes a systemd unit that runs this executable. If User is empty, the server gets a dedicated user.

@@ -17,8 +17,8 @@ type HostRequirements struct {
 	User      string
 	Data      string   // the data directory, which only this server uses
 	Writes    []string // other writable directories, which may be shared
-	Reads     []string // the files named by its command line and configuration
-	Backups   string   // backup-dir, listed at startup to detect a rollback
+	Reads     []string // the files named in the server's command line and configuration
+	Backups   string   // the backup-dir setting; the server lists it at startup to detect a rollback
 	Addresses []string // listen addresses
 }
 

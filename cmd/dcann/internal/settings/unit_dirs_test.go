@@ -11,7 +11,7 @@ func TestSystemdUnitRestrictsAccessToDirectories(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		needs      HostRequirements
-		has, lacks string // patterns that the unit must match, and must not match
+		has, lacks string // the unit must match the "has" pattern, and must not match "lacks"
 	}{
 		"the data": {
 			needs: HostRequirements{Data: "/srv/100% it's"},

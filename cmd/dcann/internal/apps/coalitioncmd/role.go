@@ -42,7 +42,7 @@ var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddr
 const (
 	rowsFile     = "coalition.db"
 	markerFile   = "published"
-	listTimeout  = 5 * time.Minute // for listing one country's providers
+	listTimeout  = 5 * time.Minute // the timeout for listing one country's providers
 	maxProviders = 2000            // per country
 )
 
@@ -126,7 +126,8 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 
 func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.AppHooks, error) {
 	transport, err := env.Session.Network().Transport()
-	if !r.AllowPrivate { // between test countries, package company allows localhost anyway
+	// Even without AllowPrivate, the company package allows localhost between test countries.
+	if !r.AllowPrivate {
 		transport, err = env.Session.Network().PublicOnlyTransport()
 	}
 	if err != nil {

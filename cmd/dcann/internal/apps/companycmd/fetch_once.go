@@ -45,7 +45,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	}
 	if found {
 		opts.session.Say("an earlier command has added this file already")
-		_ = hostfs.Remove(path) // the append has succeeded regardless
+		_ = hostfs.Remove(path) // ignore errors, because the append has already succeeded
 		return r, nil
 	}
 
@@ -54,7 +54,8 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 		return nil, err
 	}
 	advice := "look at dcann fetch receipts before you try again"
-	if digest != "" && durable.Replace(path, note, 0o600) == nil { // fails for a pipe or a read-only directory
+	// No note is saved if the input is a pipe or the directory is read-only.
+	if digest != "" && durable.Replace(path, note, 0o600) == nil {
 		advice = "rerunning the command adds it only if it is missing"
 	}
 

@@ -75,7 +75,8 @@ func servedOffers(ctx context.Context, s *program.Session, id registry.ID, path 
 		return party, nil, err
 	}
 	if path != "" {
-		file, err := program.ReadRawFile(path, grant.MaxOfferFile) // unmodified, as a wallet host would get it
+		// Read the file unmodified, because a wallet host would receive exactly these bytes.
+		file, err := program.ReadRawFile(path, grant.MaxOfferFile)
 		return party, file, err
 	}
 

@@ -119,7 +119,8 @@ func (s *firstSettings) derive() (err error) {
 	s.HTTP = Kind.DefaultAddress
 	s.Shapes = datedScopes
 	s.Wallets = map[string]string{}
-	if port, local := strings.CutPrefix(s.URL, "http://localhost:"); local { // no reverse proxy, so listen on that port
+	// A localhost URL has no reverse proxy, so the connector listens on the URL's port.
+	if port, local := strings.CutPrefix(s.URL, "http://localhost:"); local {
 		port, _, _ = strings.Cut(port, "/")
 		s.HTTP = "127.0.0.1:" + port
 	}

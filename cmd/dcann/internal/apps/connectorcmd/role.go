@@ -101,7 +101,8 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (_ *orgserver.A
 // openRows opens the store. The caller must hold the lock on the data directory.
 func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 	path := filepath.Join(data, rowsFile)
-	if _, err := os.Stat(path); err == nil && store != "" { // --store would hide the local customers
+	// Refuse --store if a local database exists, because the connector would no longer see the customers in that database.
+	if _, err := os.Stat(path); err == nil && store != "" {
 		return nil, errtag.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)

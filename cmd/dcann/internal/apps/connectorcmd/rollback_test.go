@@ -74,8 +74,10 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 
 func TestSharedStoreIsPutOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
-		name                string
-		lostOwn, lostOthers bool // the store is rolled back to before the last backup of this connector, or of the other one
+		name string
+		// lostOwn rolls the store back to before this connector's last backup. lostOthers rolls it back to before the other
+		// connector's last backup.
+		lostOwn, lostOthers bool
 		isHeld              bool
 	}{
 		{name: "healthy"},

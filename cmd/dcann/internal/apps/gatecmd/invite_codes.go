@@ -151,7 +151,8 @@ func (f *codeFile) finish(results []admin.Invitation) error {
 		return err
 	}
 	rest, continues := bytes.CutPrefix(rows.Bytes(), written)
-	if !continues { // the file was edited; better to repeat a row than to lose a code
+	// The file has been edited. Write all rows again, because a repeated row is better than a lost code.
+	if !continues {
 		rest = append([]byte("\n"), rest...)
 	}
 	if err := f.append(rest); err != nil {

@@ -108,7 +108,7 @@ func (x *listIndex) addFolder(folder, label string, line int) error {
 // a subfolder. The given folder must already be in the index.
 func (x *listIndex) conflictingLine(folder, label string) (line string, found bool) {
 	key := folderKey(folder)
-	if key == "//" { // an empty cell, which the gate refuses
+	if key == "//" { // the cell is empty, and the gate will refuse it
 		return "", false
 	}
 

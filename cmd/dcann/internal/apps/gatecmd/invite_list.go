@@ -195,7 +195,7 @@ type accountList struct {
 	columns map[string]int // keyed by column name; -1 if the list lacks the column
 	opts    *inviteOptions
 	index   *listIndex
-	ahead   *account // first account of the next batch, already read
+	ahead   *account // the first account of the next batch, if it has been read ahead
 }
 
 // openAccounts reads the list's header. It matches columns only by name, because a wrong guess could give a folder to the wrong

@@ -129,7 +129,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 			found := o.findings(a, done)
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
-				o.Backup = "" // the main backup is fine, so do not advise an older one
+				// The main backup passed the test. Clear its name, so that the error does not suggest an older backup.
+				o.Backup = ""
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
 					o.plan.Alternative, err, gatebackups.SecondBackupHint)
 			}
@@ -221,7 +222,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	case !o.IsTestRestore && !o.PlanOnly && s.Service.Data == "":
 		return errtag.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
-		return nil // --plan or --rehearse without settings
+		return nil // --plan and --rehearse can run without settings
 	}
 
 	journal := o.role.revocationsPath(s)

@@ -153,7 +153,7 @@ func (s *firstSettings) derive() error {
 	switch {
 	case s.TLSCert != "":
 		s.HTTP = cmp.Or(s.HTTP, ":"+cmp.Or(u.Port(), "443"))
-	case u.Scheme == "http": // localhost in a test country
+	case u.Scheme == "http": // only a localhost URL in a test country uses http
 		s.HTTP = cmp.Or(s.HTTP, "127.0.0.1:"+cmp.Or(u.Port(), "80"))
 	default:
 		s.HTTP = cmp.Or(s.HTTP, gatecmd.Kind.DefaultAddress)

@@ -63,7 +63,8 @@ func runCompareQuestions(ctx context.Context, opts *argsOptions, p *holder.Passp
 	})
 }
 
-var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits would be a thousands group, not decimals
+// decimals matches a number that ends in one or two decimal places. Three digits after the separator would be a thousands group.
+var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`)
 
 // roundedDown parses a decimal number and rounds it down. Ranges begin at whole numbers, so rounding never changes the range.
 func roundedDown(typed string) (int64, error) {

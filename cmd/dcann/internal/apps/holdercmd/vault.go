@@ -229,7 +229,8 @@ command also prompts for a single file.`,
 func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	path := opts.args[0]
 	strand, name := splitVaultPath(path)
-	if strand == path { // only a path without a slash deletes the strand, in case $file is unset in "purchases/$file"
+	// Only a path without a slash deletes the strand. Otherwise "purchases/$file" would delete it whenever $file is unset.
+	if strand == path {
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}

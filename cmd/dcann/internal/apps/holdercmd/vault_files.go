@@ -23,7 +23,7 @@ type fileView struct {
 	Strand  string `json:"strand"`
 	Name    string `json:"name,omitzero"`
 	File    string `json:"file,omitzero"`    // local path
-	Skipped bool   `json:"skipped,omitzero"` // the local and the stored content were identical
+	Skipped bool   `json:"skipped,omitzero"` // the local file and the vault's file were identical
 }
 
 // transfer is one file of a batch.
@@ -32,7 +32,7 @@ type transfer struct {
 	size  int64      // size at the source; -1 for a stream
 	there vault.Item // the vault's listing entry for this name, if any
 	below string     // for a download, the slash-separated path relative to --out
-	named bool       // the command line names this file, not just its folder
+	named bool       // true if the command line names this file, and not just its folder
 	done  bool
 	fault error // why the file was left out
 }
@@ -46,7 +46,7 @@ type batch struct {
 	session *program.Session
 	files   []*transfer
 
-	mu            sync.Mutex // also guards the session's messages
+	mu            sync.Mutex // guards the fields below and the session's messages
 	progress      *program.Progress
 	copied, total int64
 	left          int // number of files left out
@@ -90,7 +90,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 		})
 	}
 
-	interrupted := ctx.Err() // read first, because Wait cancels ctx
+	interrupted := ctx.Err() // call ctx.Err first, because Wait cancels ctx
 	if err := group.Wait(); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (b *batch) count(bytes int64) {
 	defer b.mu.Unlock()
 	b.copied += bytes
 	if b.total > 0 {
-		b.copied = min(b.copied, b.total) // a retried upload is counted twice
+		b.copied = min(b.copied, b.total) // cap the count, because a retried upload is counted twice
 	}
 	b.progress.SetBytes(b.copied, b.total)
 }

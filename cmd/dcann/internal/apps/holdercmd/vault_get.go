@@ -165,7 +165,8 @@ type downloads struct {
 	batch
 	vault       *vault.Session
 	vaultFolder string
-	out         outfile.DownloadDir // file names are untrusted, so no symlink may escape this directory
+	// out is the download directory. File names are untrusted, so a download must not follow a symlink out of this directory.
+	out outfile.DownloadDir
 
 	replace  bool
 	existing map[string]outfile.IfExists // keyed by transfer.below
@@ -229,7 +230,7 @@ func (d *downloads) plan() {
 	for _, t := range d.files {
 		info, err := d.out.Lstat(t.below)
 		switch {
-		case err != nil: // the file is new, or get will report the error
+		case err != nil: // either the file is new, or d.get will report the error
 		case d.existing[t.below] == outfile.Replace:
 			claimed = append(claimed, info)
 		default:

@@ -34,7 +34,7 @@ func replaceable(dir fs.FS, names ...string) map[string]outfile.IfExists {
 
 	listed := listing{dir: dir, read: map[string]bool{}, paths: map[string]bool{}}
 	for _, name := range names {
-		decomposed := norm.NFD.String(name) // some macOS file systems store every name in this form
+		decomposed := norm.NFD.String(name) // some macOS file systems store every name in NFD
 		if listed.has(name) || (spellings[decomposed] == 1 && listed.has(decomposed)) {
 			existing[name] = outfile.Replace
 		}

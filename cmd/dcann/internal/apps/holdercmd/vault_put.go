@@ -105,7 +105,7 @@ type uploads struct {
 	batch
 	strand      string
 	replace     bool            // --replace, which lets an upload delete stored records
-	taken       map[string]bool // names already in the batch, normalised to NFC as at a gate
+	taken       map[string]bool // the names already in the batch, in NFC, the form that a gate uses
 	vault       *vault.Session
 	vaultFolder string
 }

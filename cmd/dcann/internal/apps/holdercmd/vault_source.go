@@ -18,7 +18,7 @@ import (
 type source struct {
 	reader io.Reader
 	file   *os.File    // nil unless reader is a regular file
-	before fs.FileInfo // file's metadata before the first read
+	before fs.FileInfo // the metadata of file, taken before the first read
 	offset int64
 	err    atomic.Pointer[fileError] // atomic because the HTTP transport reads in its own goroutine
 }
@@ -41,7 +41,8 @@ func (s *source) size() int64 {
 }
 
 func (s *source) Read(p []byte) (int, error) {
-	if s.offset > 0 && s.offset == s.size() { // every byte has been sent, so a later change does not matter
+	// Every byte has been sent, so it does not matter if the file changes now.
+	if s.offset > 0 && s.offset == s.size() {
 		return 0, io.EOF
 	}
 

@@ -157,7 +157,8 @@ func importWallet(s *program.Session, file string) (v walletExportView, err erro
 // readExport reads a file written by "dcann wallet export". It checks the header and the size first, to reject other files
 // without reading them in full.
 func readExport(s *program.Session, file string) (content []byte, encrypted bool, _ error) {
-	const limit = walletexport.MaxBytes / 2 * 3 // the ASCII armor of an encrypted export adds a third
+	// ASCII armor makes an encrypted export a third larger.
+	const limit = walletexport.MaxBytes / 2 * 3
 	in := s.Stdin
 	if file != "-" {
 		f, err := os.Open(file)

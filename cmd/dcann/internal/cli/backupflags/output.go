@@ -90,7 +90,8 @@ func (o *Output) Configure(s *program.Session, backupSettings settings.BackupSet
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {
 		o.Dir = cmp.Or(backupSettings.Dir, o.defaultDir)
 	}
-	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) { // never print the URL, which may contain credentials
+	// The error must not include the URL, because the URL may contain credentials.
+	if _, _, err := s3.ParseLocation(o.Dir); err != nil && s3.IsURL(o.Dir) {
 		return errtag.Usagef("the backup location is neither a directory nor a bucket: %w", err)
 	}
 

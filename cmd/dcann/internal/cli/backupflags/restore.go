@@ -75,7 +75,8 @@ func (r *Restore) Configure(s *program.Session) error {
 	f := s.Command.Flags()
 	r.session = s
 	r.Print = r.printPlan
-	r.IsTestRestore = f.Changed("rehearse") // true even for an empty value, so that an unset variable cannot start a real restore
+	// Changed is true even if the value is empty. This keeps an unset shell variable from turning a test into a real restore.
+	r.IsTestRestore = f.Changed("rehearse")
 	r.TestRestore.Env = backups.Env{Now: s.Now, Say: s.Say}
 	r.TestRestore.Began = s.Now()
 	r.TestRestore.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))

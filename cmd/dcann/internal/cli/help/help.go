@@ -52,7 +52,9 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // a group omitted from this build is a stub, with flag parsing off
+			// Allow extra words after a command that has flag parsing off. Such a command is the stub of a group that this build
+			// omits.
+			if err != nil || len(rest) > 0 && !c.DisableFlagParsing {
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.SuggestCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()
@@ -109,9 +111,11 @@ func FlagUsages(flags *pflag.FlagSet) string {
 
 // CommandGroup is a list of commands under one heading of a help page.
 type CommandGroup struct {
-	Heading   string
-	Commands  []*cobra.Command
-	described int // number of leading Commands shown with a description; the rest are only named
+	Heading  string
+	Commands []*cobra.Command
+	// described is the number of entries at the start of Commands that are shown with a description. The rest are listed only by
+	// name.
+	described int
 }
 
 func (g CommandGroup) rows() string {

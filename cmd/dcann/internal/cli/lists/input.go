@@ -65,17 +65,18 @@ func IsListArg(arg string) bool {
 // Item is a row of a list, with its identifier.
 type Item struct {
 	table.Row
-	Text string // the normalised identifier, or the cell's text if it is invalid
+	Text string // the normalised identifier, or the cell's text if that is not a valid identifier
 	ID   registry.ID
 	Err  error // why Text is not a valid identifier
 
-	Header []string // the list's header; nil if it has none, or if the item is a command-line argument
+	Header []string // the list's header row; nil for a list without one, and for a command-line argument
 
 	column int // index of the identifier's column
 }
 
 func newItem(row table.Row, column int) Item {
-	text := strings.ToValidUTF8(row.Cell(column), "\uFFFD") // results quote the text, and JSON must be UTF-8
+	// The text appears in JSON results, so it must be valid UTF-8.
+	text := strings.ToValidUTF8(row.Cell(column), "\uFFFD")
 	if text == "" {
 		return Item{Row: row, column: column, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
 	}
@@ -100,7 +101,9 @@ type Reader struct {
 	size  int64        // the current list's size in bytes; 0 if unknown
 	read  int64
 
-	offset, line int // the number of lines before this list, and the last line read
+	// offset is the total number of lines in the earlier lists. line is the number of the last line read, counted across all
+	// lists.
+	offset, line int
 }
 
 // Open returns a Reader for args, and opens the first argument if it is a list. Any error is a usage error.

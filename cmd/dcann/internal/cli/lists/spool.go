@@ -32,7 +32,8 @@ func (s *spool) add(it Item) (err error) {
 		if err != nil {
 			return err
 		}
-		_ = os.Remove(s.path) // unlink now, so that a killed run leaves no copy; on Windows, s.close removes it
+		// Unlink the file now, so that it is not left behind if the process is killed. On Windows, s.close removes the file.
+		_ = os.Remove(s.path)
 		s.buffer = bufio.NewWriter(s.file)
 		s.encoder = gob.NewEncoder(s.buffer)
 	}

@@ -23,7 +23,7 @@ import (
 
 // checkpointWait tracks the wait for one country's next checkpoint.
 type checkpointWait struct {
-	done     chan struct{} // closed once timedOut is set
+	done     chan struct{} // closed when the wait ends; read timedOut only after that
 	timedOut bool
 }
 
@@ -68,7 +68,8 @@ func (p *VerifyingResolver) beginCheckpointWait(ctx context.Context, trust resol
 		ctx, cancel := context.WithTimeout(ctx, p.checkpointTimeout(len(home.Nodes)))
 		defer cancel()
 
-		var noSubject merkle.Key // the zero key's proof is small, and reveals nothing about the command
+		// Ask for the proof of the zero key. That proof is small, and reveals nothing about the command.
+		var noSubject merkle.Key
 		_, err := nodes.SubjectBundle(ctx, noSubject, p.forList)
 		wait.timedOut = err != nil && ctx.Err() != nil
 	})

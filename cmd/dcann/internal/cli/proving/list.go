@@ -20,7 +20,8 @@ import (
 
 const (
 	retryPause = 200 * time.Millisecond
-	quickRetry = time.Second // a row is retried this long even without --retry, because nodes rate-limit
+	// quickRetry is how long a row is retried even without --retry, because nodes limit the request rate.
+	quickRetry = time.Second
 
 	// deadCountryTimeout is how long a row waits for a country whose retry time has run out. The fetch continues in the
 	// background, so that later rows succeed once the country is back.

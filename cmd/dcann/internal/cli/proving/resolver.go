@@ -52,11 +52,11 @@ type VerifyingResolver struct {
 	Resolver        *resolver.Resolver
 	trust           resolver.Trust
 	dir             resolver.Dir             // empty without a wallet directory
-	CheckpointWaits sync.Map                 // country -> *checkpointWait; for lists
+	CheckpointWaits sync.Map                 // maps a country to its *checkpointWait; used for lists
 	forList         bool                     // the command resolves a list
 	outages         *listretry.OutageTracker // for lists
 
-	reloads  bool            // the command runs until it is stopped
+	reloads  bool            // true for a long-running command, which reloads its trust file
 	reloaded *trustfile.File // nil unless the trust file is reloaded
 	warned   bool            // the user was warned that reloading fails
 
@@ -115,7 +115,8 @@ func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID)
 
 	version := stored.Zone().Version
 	for _, id := range first {
-		_, _ = p.beginCheckpointWait(ctx, stored, id.Country()) // on error, awaitCheckpoint retries with the refreshed zone
+		// Ignore errors here, because awaitCheckpoint tries again with the refreshed zone.
+		_, _ = p.beginCheckpointWait(ctx, stored, id.Country())
 	}
 
 	zone, err := s.FollowZone(ctx)

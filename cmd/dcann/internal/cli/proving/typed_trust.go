@@ -63,7 +63,9 @@ func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id r
 	}
 
 	stated, err := c.Record(ctx, id)
-	if err != nil || stated.Head != proved.Head { // for example, a record of another country
+	// Use the proved record alone if this registry does not return the same one, for example because the record is in another
+	// country.
+	if err != nil || stated.Head != proved.Head {
 		return proved, nil
 	}
 	proved.Position = stated.Position

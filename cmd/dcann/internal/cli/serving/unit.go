@@ -57,7 +57,8 @@ the user dcann, that is the default instead.`,
 			u.User = *user
 		}
 		u.Arguments = settings.QuoteSystemdArgs(append(strings.Fields(words), "--config", file)...)
-		if u.Watchdog > 0 { // keep these units' own quoting style, which scripts match on
+		// Units with a watchdog keep their own quoting style, because scripts match on it.
+		if u.Watchdog > 0 {
 			u.Arguments = words + " --config " + settings.QuoteSystemdArgs(file)
 		}
 		return PrintSystemdUnit(a, u)

@@ -20,9 +20,10 @@ import (
 // Change holds the options of a command that adds an operation to an existing record.
 type Change struct {
 	Prompt
-	Record   string // the identifier, as typed
-	KeyFile  string // --key
-	OwnKey   bool   // KeyFile is the wallet's rotation key, so its outbox is in the wallet directory
+	Record  string // the identifier, as typed
+	KeyFile string // --key
+	// OwnKey is true if KeyFile is the wallet's rotation key. The outbox is then in the wallet directory.
+	OwnKey   bool
 	Unsigned string // --unsigned: write the operation to this file instead of submitting it
 }
 
@@ -154,7 +155,8 @@ func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 		return err
 	}
 	at := Context{Client: node, IssuedAt: s.NowUnix(), Inventory: ListKnownStrands(ctx, s, node, history)}
-	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil { // a placeholder key: "dcann sign" replaces its signature
+	// Sign with a placeholder key. "dcann sign" replaces the signature later.
+	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil {
 		return err
 	}
 	if err := FetchPrivateStrands(ctx, s, node, at.Inventory, ""); err != nil {
@@ -172,7 +174,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 
 	d.Iat = at.IssuedAt
 	for _, effect := range at.Inventory.PreviewEffects(d.Content) {
-		if effect.Loss { // a warning, because no prompt follows
+		if effect.Loss { // print a loss as a warning, because no prompt follows
 			s.Say("WARNING: to be signed: %s", effect.Text)
 		} else {
 			s.Say("to be signed: %s", effect.Text)

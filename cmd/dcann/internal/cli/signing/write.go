@@ -22,7 +22,7 @@ import (
 
 // Submission describes a signed object, such as an operation, that a command submits to the registry.
 type Submission struct {
-	Key      keyring.Signer // signs the object, and determines where its outbox is
+	Key      keyring.Signer // signs the object; the outbox's location depends on this key
 	RecordID registry.ID    // the record that is changed; empty for a new one
 	Sign     func(context.Context, Context) (wallet.Letter, error)
 
@@ -44,7 +44,8 @@ type Context struct {
 	IssuedAt int64 // the time that the object must carry, in Unix seconds
 
 	Inventory *walletdir.StrandInventory // the changed record's strands; set only by Change
-	MoveLost  bool                       // the passport has moved abroad, but this registry lost the transfer; set only by Change
+	// MoveLost is true if the passport has moved abroad, but this registry has lost the transfer. Only Change sets it.
+	MoveLost bool
 
 	awaitZone func() error // nil if the object will not be submitted
 }
@@ -88,7 +89,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 		return wallet.Letter{}, client.Result{}, err
 	}
 
-	if hasLetter(s.Outbox) { // a saved object is resent without Context.Sign, so wait for the zone here
+	// Context.Sign normally waits for the zone refresh. It is not called when a saved object is resent, so wait here.
+	if hasLetter(s.Outbox) {
 		if err := s.AwaitZoneRefresh(ctx); err != nil {
 			return wallet.Letter{}, client.Result{}, err
 		}
@@ -112,7 +114,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	}
 
 	if err == nil {
-		_ = walletdir.RecordSentOperation(s.Wallet, s.Registry, l) // best effort: only "dcann passport list" reads this
+		// Ignore errors, because only "dcann passport list" reads what is recorded here.
+		_ = walletdir.RecordSentOperation(s.Wallet, s.Registry, l)
 	}
 	return l, result, err
 }

@@ -19,11 +19,12 @@ const ReusedIDWarning = "WARNING: the id %s has named another key before. A prog
 
 // Change is a change to an organisation's signing keys. Apply processes the fields in the order of their declaration.
 type Change struct {
-	Remove  []string // key IDs; a key that is removed without being retired counts as stolen
-	Retire  []string // key IDs
-	Stolen  []StolenKey
-	Replace []Key // new keys; ID names the key to replace, and is optional if only one key qualifies
-	Add     []Key // a key without an ID gets one that the organisation has never used
+	Remove []string // key IDs; a key that is removed without being retired counts as stolen
+	Retire []string // key IDs
+	Stolen []StolenKey
+	// Replace holds the new keys. The ID of each names the key that it replaces, and may be empty if only one key qualifies.
+	Replace []Key
+	Add     []Key // a key without an ID gets an ID that the organisation has never used
 }
 
 type Key struct {

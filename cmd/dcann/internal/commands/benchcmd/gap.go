@@ -24,7 +24,7 @@ type gapReport struct {
 	Seconds     float64        `json:"seconds"`
 	Writes      int            `json:"writes"`     // acknowledged
 	WriteTries  map[string]int `json:"writeTries"` // failed attempts by kind; each was retried
-	Unfinished  int            `json:"unfinished"` // operations without an acknowledgement at the end
+	Unfinished  int            `json:"unfinished"` // the number of operations still unacknowledged when the run ended
 	GapMillis   float64        `json:"gapMillis"`  // the longest time without an acknowledged write
 	GapAtMillis float64        `json:"gapAtMillis"`
 	Reads       int            `json:"reads"`      // successful reads
@@ -49,9 +49,10 @@ func (r *gapReport) text(w io.Writer) {
 
 // gap holds the state of one run of "dcann bench gap".
 type gap struct {
-	writeTo, readFrom   []host
-	writers             int
-	writeRate, readRate float64 // per second; writeRate is the total, readRate is per node
+	writeTo, readFrom []host
+	writers           int
+	// writeRate is the total number of writes per second. readRate is the number of reads per second at each node.
+	writeRate, readRate float64
 	duration            time.Duration
 	people              *population
 	iat                 int64
@@ -251,7 +252,7 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 func newGapReader(target host, ids passports, n int) sender {
 	pick, err := newPicker(uniform, ids.len(), n)
 	if err != nil {
-		panic(err) // cannot happen: uniform is a known distribution
+		panic(err) // cannot happen: "uniform" is a known distribution
 	}
 	return &recordReader{target: target, ids: ids, pick: pick}
 }

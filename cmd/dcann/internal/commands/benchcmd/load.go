@@ -32,7 +32,7 @@ type loadRun struct {
 	conns    int
 	duration time.Duration // if 0, the run lasts until the workers have no more requests
 	rate     float64       // requests per second over all connections; 0 is unlimited
-	requests int           // total number of requests that the workers have; 0 if unknown
+	requests int           // the total number of requests that the workers will send; 0 if unknown
 	worker   func(i int) sender
 }
 
@@ -112,7 +112,8 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	for k := 0; ctx.Err() == nil; k++ {
 		turn := i + k*l.conns
 		if length > 0 && l.dueAfter(turn) >= length {
-			timeutil.Sleep(ctx, length-time.Since(start)) // wait out the schedule, so that the reported rate is right
+			// Sleep until the schedule ends, so that the reported rate is right.
+			timeutil.Sleep(ctx, length-time.Since(start))
 			break
 		}
 

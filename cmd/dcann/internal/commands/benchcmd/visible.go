@@ -24,14 +24,15 @@ import (
 
 // visibleReport reports how long status changes took to appear on every node, measured from when each was submitted.
 type visibleReport struct {
-	Changes       int          `json:"changes"`
-	AckMillis     span         `json:"ack"`        // until the receiving node acknowledged the change
-	Everywhere    span         `json:"everywhere"` // until the last node showed it
-	Nodes         []visibleRow `json:"nodes"`
-	Reads         int          `json:"reads"`
-	ReadsRefused  int          `json:"readsRefused"` // failed polls; each counts as if the node did not show the change yet
-	FirstRefusal  string       `json:"firstRefusal,omitempty"`
-	PollingMillis float64      `json:"pollingMillis"`
+	Changes    int          `json:"changes"`
+	AckMillis  span         `json:"ack"`        // the time until the receiving node acknowledged the change
+	Everywhere span         `json:"everywhere"` // the time until the last node showed the change
+	Nodes      []visibleRow `json:"nodes"`
+	Reads      int          `json:"reads"`
+	// ReadsRefused is the number of failed polls. A failed poll is treated as if the node did not show the change yet.
+	ReadsRefused  int     `json:"readsRefused"`
+	FirstRefusal  string  `json:"firstRefusal,omitempty"`
+	PollingMillis float64 `json:"pollingMillis"`
 }
 
 // span holds the median and the maximum of some durations, in milliseconds.
@@ -209,7 +210,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 	_, errs[len(v.nodes)] = v.sender.Submit(ctx, []byte(statement.Compact()))
 	v.ack = append(v.ack, time.Since(start))
 	if errs[len(v.nodes)] != nil {
-		cancel() // no node will show the change
+		cancel() // the submission failed, so stop waiting for the nodes
 	}
 	all.Wait()
 	if err := errors.Join(errs...); err != nil {

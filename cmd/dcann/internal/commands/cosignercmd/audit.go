@@ -53,7 +53,7 @@ key. It audits every country, and continues with the others if one misbehaves.`,
 
 type auditorRole struct {
 	cosigning
-	urls string // one registry's node URLs; empty with a root zone
+	urls string // the URLs of one registry's nodes; empty if a root zone is used
 	once bool
 }
 

@@ -19,7 +19,7 @@ type cosigning struct {
 
 	// Load sets these fields. The zone is unused if there is a trust file, and the cosigner is nil if there is no key.
 	cosigner *witness.Cosigner
-	file     *pemfile.WatchedFile[*proof.Trust] // nil with a root zone
+	file     *pemfile.WatchedFile[*proof.Trust] // the trust file; nil if a root zone is used
 	zone     federation.Config
 }
 

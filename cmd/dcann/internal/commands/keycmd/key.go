@@ -31,7 +31,8 @@ type keyView struct {
 	Key       jws.Multikey  `json:"key"`
 	Algorithm jws.Algorithm `json:"algorithm"`
 	File      string        `json:"file"`
-	Encrypted bool          `json:"sealed,omitzero"` // if set, "dcann key list" leaves Key and Algorithm empty
+	// Encrypted is true for an encrypted key. "dcann key list" leaves Key and Algorithm empty for such a key.
+	Encrypted bool `json:"sealed,omitzero"`
 }
 
 func viewOf(k keyring.KeyFile) keyView {

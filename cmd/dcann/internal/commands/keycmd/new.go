@@ -91,7 +91,7 @@ func createEncrypted(s *program.Session, out, name string, key jws.PrivateKey) (
 	if name != "" {
 		var ok bool
 		if file, ok = s.Wallet.KeyFile(name); !ok {
-			return s.Wallet.CreateKey(name, key) // invalid name: CreateKey returns the right error
+			return s.Wallet.CreateKey(name, key) // the name is invalid, so let CreateKey report the error
 		}
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			return "", err

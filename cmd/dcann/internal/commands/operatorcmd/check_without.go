@@ -50,7 +50,8 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 	policy.For = retry.Forever
 	return retry.Do(ctx, policy, func() ([]string, error) {
-		elapsed := time.Since(began) // measured before the call, so that a slow response cannot make a report seem newer
+		// Measure the time before the call, so that a slow response cannot make a report seem newer than it is.
+		elapsed := time.Since(began)
 		overview, err := o.overview(ctx)
 		if err != nil {
 			return nil, err
@@ -78,7 +79,7 @@ func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]s
 		case slices.Contains(names, n.Name), n.Replica:
 		case !n.Voter:
 			obstacles = append(obstacles, n.Name+" has no vote")
-		case pemfile.HasExpired(o.Certificates[n.Name].Expires): // its open connections work, but it cannot make new ones
+		case pemfile.HasExpired(o.Certificates[n.Name].Expires): // this node keeps its open connections, but cannot make new ones
 			obstacles = append(obstacles, n.Name+"'s certificate has expired (renew it with dcann cluster renew)")
 		case n.Unreachable != "":
 			obstacles = append(obstacles, n.Name+" is unreachable")

@@ -38,7 +38,7 @@ type admin struct {
 	app     *program.Session
 	file    string                   // --config
 	name    string                   // the node's name; empty if unknown
-	backups *settings.BackupSettings // nil unless the file was read
+	backups *settings.BackupSettings // nil unless the configuration file was read
 }
 
 // atNode adds nodeFlags to c, and sets its RunE to call run with a client for the selected node.

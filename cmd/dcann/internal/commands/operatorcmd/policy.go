@@ -217,7 +217,8 @@ revoke, raise an organisation's epoch or sign a policy.`,
 			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
-		kept := p // the baseline for key changes; --successor has already dropped the old keys
+		// Key changes are compared with this copy. With --successor, the old keys have already been dropped from it.
+		kept := p
 		p.Version++
 		if f.Changed("accreditation") {
 			if p.Accreditation, _, err = a.Keyring().ResolveRotationKeys(parts.accreditation); err != nil {

@@ -65,7 +65,8 @@ func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	}
 
 	var before *registry.Policy
-	if said.Version > 1 { // fake a previous policy that lists the signer
+	// ParsePolicy needs the previous policy, so make up one that lists the signer.
+	if said.Version > 1 {
 		before = &registry.Policy{Version: said.Version - 1, Country: said.Country, Accreditation: []jws.Multikey{signer}}
 	}
 	p, err := registry.ParsePolicy(text, before)

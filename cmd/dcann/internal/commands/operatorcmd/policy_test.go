@@ -10,7 +10,8 @@ func TestCheckpointFlagAcceptsLineFromTrustFile(t *testing.T) {
 		"log " + key:                          key,
 		key + " https://xa.example":           key,
 		"log " + key + " https://xa.example/": key,
-		key + " " + key:                       key + " " + key, // left intact and rejected later, so that no key is silently dropped
+		// A line with two keys is left intact and rejected later, so that neither key is silently dropped.
+		key + " " + key: key + " " + key,
 	} {
 		if got := keyOfLogLine(line); got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)

@@ -134,7 +134,8 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	if o.ignoreDir && len(args) == 0 {
 		return config, errtag.Usagef("--ignore-backup-dir needs another SOURCE: name the directory, the bucket or the backup to restore")
 	}
-	if o.ignoreDir || o.TestRestore.Unattended { // a scheduled test restore checks the backups' age instead
+	// A scheduled test restore also ignores the backup directory. It checks the age of the backups instead.
+	if o.ignoreDir || o.TestRestore.Unattended {
 		o.BackupDir = ""
 	}
 	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {
@@ -170,7 +171,8 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 
 // warnOfLostSettings warns if the restored registry would lose its witnesses, or would run at an outdated cluster version.
 func warnOfLostSettings(a *program.Session, config node.Config, restored archive.Header) {
-	const signatureLine = "\n— " // the first signature is the log's own
+	// The first signature is the log's own, so any further signature is from a witness.
+	const signatureLine = "\n— "
 	if strings.Count(restored.Published, signatureLine) > 1 && !asksWitnesses(config) {
 		a.Say("WARNING: witnesses have cosigned the last checkpoint, but the settings have neither 'witnesses' nor 'zone-root'. " +
 			"If this node is to replace the registry, add the one that the registry had before you start the node")

@@ -68,7 +68,8 @@ call the cluster version "level".`,
 
 // nextVersion retries clusterVersionFor for up to contactTimeout, because a new leader may not have heard from all members yet.
 func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint32, limit string, err error) {
-	reached := false // retry only if the node responded; adminrpc.Client retries the other failures
+	// Retry only if the node responded. adminrpc.Client already retries requests that get no response.
+	reached := false
 	policy := retry.Policy{For: contactTimeout, First: 100 * time.Millisecond,
 		If: func(error) (bool, time.Duration) { return reached, 0 }}
 	err = retry.Run(ctx, policy, func() (err error) {

@@ -175,7 +175,8 @@ const maxUpdateFile = 1 << 20
 // readUpdateFile reads a signed update from path. It reports found=false if the file holds anything else, such as a list of
 // identifiers.
 func readUpdateFile(path string) (update *registry.Operation, found bool, _ error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
+	// Read only regular files here, because a pipe can be read only once.
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil, false, nil
 	}
 	text, err := program.ReadTextFile(path, maxUpdateFile)
@@ -249,7 +250,8 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
 	unreviewed := o.prompt.Session.Yes && o.unsigned == ""
-	if unreviewed && asked.IsFirstApplication() && !asked.IsUnsubmittedUpdate() { // there is no change to point out
+	// A first application has no changes to review, so its summary is printed with the result.
+	if unreviewed && asked.IsFirstApplication() && !asked.IsUnsubmittedUpdate() {
 		o.confirmed = asked.Summary()
 	} else {
 		for _, line := range asked.DescribeApproval(o.epoch) {

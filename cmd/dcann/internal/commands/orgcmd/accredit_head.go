@@ -51,7 +51,8 @@ func headColumn(columns []string, row table.Row) int {
 	}
 
 	for i, heading := range columns {
-		heading, _, _ = strings.Cut(heading, ";") // a semicolon-separated spreadsheet may append another heading
+		// A spreadsheet that separates cells with semicolons may have appended another heading to this cell.
+		heading, _, _ = strings.Cut(heading, ";")
 		if !strings.EqualFold(input.TrimSpaceAndQuotes(heading), accreditation.HeadColumn) {
 			continue
 		}

@@ -22,7 +22,7 @@ import (
 
 // applicant is one row of the list that "dcann org accredit" reads.
 type applicant struct {
-	accreditation.Outcome          // Result is set once the row is finished
+	accreditation.Outcome          // Outcome.Result is set once the row is finished
 	heads                 []string // see reviewedHeads
 	lostHead              bool
 	asked                 *accreditation.Application
@@ -48,7 +48,7 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 			return nil, errtag.Usage(err)
 		case item.Err != nil:
 			return nil, errtag.Usagef("line %d: %w", item.Line, item.Err)
-		case slices.Contains(item.Header, accreditation.DecisionColumn): // such an export has undecided rows and omits ownership changes
+		case slices.Contains(item.Header, accreditation.DecisionColumn): // such a sheet has undecided rows and omits ownership changes
 			return nil, errtag.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
 				"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 		case seen[item.ID]:

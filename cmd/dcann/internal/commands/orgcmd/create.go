@@ -65,7 +65,8 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	if err != nil {
 		return err
 	}
-	if !result.Known || result.Tries > 1 { // skip if an earlier run registered the organisation, which may be accredited by now
+	// Omit this message if an earlier run registered the organisation, because it may be accredited by now.
+	if !result.Known || result.Tries > 1 {
 		s.Say("registered; your status is pending until the registry operator accredits you")
 	}
 	sayHowToConfirm(s, result.ID, record.Domain)

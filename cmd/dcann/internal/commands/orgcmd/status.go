@@ -37,7 +37,8 @@ type statusOptions struct {
 	epoch                   uint64
 	sameOwner               bool
 
-	confirmed string // accredited details to print afterwards, if not shown earlier
+	// confirmed holds the accredited details to print with the result. It is empty if they were shown earlier.
+	confirmed string
 }
 
 func (o *statusOptions) add(f *pflag.FlagSet) {
@@ -199,7 +200,8 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		if err := o.prompt.ConfirmLoss(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
-		at.IssuedAt = max(at.IssuedAt, s.NowUnix()) // must not predate a status accepted during the prompt
+		// The registry may have accepted another status during the prompt. The new status must not be dated before that one.
+		at.IssuedAt = max(at.IssuedAt, s.NowUnix())
 	}
 	return o.sign(at, id, history.Lineage().Head)
 }

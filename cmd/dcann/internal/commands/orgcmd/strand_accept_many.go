@@ -34,7 +34,7 @@ strand given by its digest.`
 const (
 	acceptingAtOnce  = 64                              // concurrent statements per list
 	historiesAtOnce  = wire.MaxPagesPerAddress * 3 / 4 // stays below a node's per-address limit
-	maxRateLimitWait = time.Minute                     // how long a statement retries while rate-limited
+	maxRateLimitWait = time.Minute                     // how long a rate-limited statement is retried
 )
 
 // accepting signs and sends the statements for a list. It is safe for concurrent use.
@@ -51,7 +51,7 @@ type accepting struct {
 	column     int // index of the strand column; -1 with --id
 	pathColumn int // -1 without --path-column
 
-	loadingProvider chan struct{} // guards providers; held during a fetch
+	loadingProvider chan struct{} // a lock that guards the providers map; it is held during a fetch
 	providers       map[registry.ID]*registry.Replay
 
 	unchanged atomic.Int64 // rows that needed no new statement

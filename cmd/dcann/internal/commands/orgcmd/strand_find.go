@@ -49,7 +49,8 @@ func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (re
 
 	passport := history.Lineage().ID
 	kept, err := s.Wallet.Strands(passport)
-	if err != nil && ref.name != "" { // a digest needs no wallet directory
+	// Ignore the error if the strand was given by its digest, because a digest can be used without a wallet directory.
+	if err != nil && ref.name != "" {
 		return registry.Disclosure{}, err
 	}
 

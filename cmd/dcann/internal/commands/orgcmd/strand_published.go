@@ -108,7 +108,8 @@ type publication struct {
 // await waits until the registry has published all its stored changes. It waits only once per registry. Without this wait, a
 // bundle could show an acceptance that was withdrawn a moment ago.
 func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
-	base := c.Base() // read once, as it changes if the client fails over to another node
+	// Read the URL once, because it changes if the client fails over to another node.
+	base := c.Base()
 	wait := &publication{done: make(chan struct{})}
 	if stored, begun := p.publications.LoadOrStore(base, wait); begun {
 		earlier := stored.(*publication)
@@ -117,13 +118,14 @@ func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
 	}
 	defer close(wait.done)
 
-	limited, cancel := context.WithTimeout(ctx, 2*wire.MaxWait) // stops --retry from waiting for a log that does not exist
+	// Without this timeout, --retry would keep waiting for a log that does not exist.
+	limited, cancel := context.WithTimeout(ctx, 2*wire.MaxWait)
 	defer cancel()
 	const sealed = true
 	_, wait.err = c.SubjectBundle(limited, merkle.ZoneKey(), sealed)
 
 	switch {
-	case errors.Is(wait.err, registry.Quota): // not cached, so that the rows can retry
+	case errors.Is(wait.err, registry.Quota): // do not cache this error, so that the rows can retry
 		p.publications.Delete(base)
 	case wait.err != nil && ctx.Err() == nil:
 		p.session.Say("the registry gives no current proofs, so unchanged rows are not skipped: %v", wait.err)

@@ -92,8 +92,9 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	var id registry.ID
 	var remedies []string
 	var endsAccreditation bool
-	var domain string  // the new domain, if it changes
-	var probed string  // the last URL probed, since the edit runs again if the record changes
+	var domain string // the new domain, if it changes
+	// probed is the last URL that was probed. It avoids a second probe when the record changes and the edit runs again.
+	var probed string
 	var notes []string // printed only after the registry accepts the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
 		if keys != nil {

@@ -41,7 +41,7 @@ func endpointToProbe(was, next *registry.Record) string {
 
 	u, err := url.Parse(first.URL)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
-		return "" // signing rejects this URL with a better error
+		return "" // the signing step rejects this URL with a clearer error
 	}
 	host := "." + strings.ToLower(strings.TrimSuffix(u.Hostname(), "."))
 	if slices.ContainsFunc(reservedDomains, func(domain string) bool { return strings.HasSuffix(host, "."+domain) }) {

@@ -25,7 +25,8 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := f.Sign(key.PrivateKey, s.Now()); err != nil { // detects a wrong key before the prompt
+	// Sign once before the prompt, to detect a wrong key early.
+	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {
 		return err
 	}
 

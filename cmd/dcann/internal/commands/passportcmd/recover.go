@@ -71,7 +71,9 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		}
 		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.EffectsOf(op.Seq).HasUnknownStrand() }
 		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
-			_ = at.Inventory.FetchPrivateStrands(ctx, at.Client, at.Key) // only for strand names; fails if a thief removed the key
+			// The private strands are needed only for their names, so ignore errors. The fetch fails if a thief has removed the
+			// key.
+			_ = at.Inventory.FetchPrivateStrands(ctx, at.Client, at.Key)
 		}
 		if undo == "" {
 			if undo, err = onlyUndoable(at.Inventory, able); err != nil {

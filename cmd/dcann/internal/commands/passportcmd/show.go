@@ -54,7 +54,8 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 		c.Close()
 		return nil, r, err
 	}
-	r.ID = id // used in wallet file names, so do not trust the registry's value
+	// The ID is used in the wallet's file names, so do not trust the value that the registry returned.
+	r.ID = id
 	return c, r, nil
 }
 

@@ -119,10 +119,12 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if walletdir.OperationRetiresKey(u.Draft.Content) { // a key retirement cannot be sent before its timestamp, so date it earlier
+	// An operation that retires a key cannot be sent before its timestamp, so give it an earlier one.
+	if walletdir.OperationRetiresKey(u.Draft.Content) {
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
-	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // detects a wrong key before the prompt
+	// Sign once before the prompt, to detect a wrong key early.
+	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now()))
 	if err != nil {
 		return err
 	}

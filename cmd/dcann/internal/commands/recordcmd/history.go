@@ -28,7 +28,7 @@ type historyLine struct {
 
 type historyOptions struct {
 	session *program.Session
-	args    []string // the identifier, unless it is the wallet's passport
+	args    []string // the record's identifier; empty selects the wallet's passport
 	keyFile string
 }
 

@@ -68,7 +68,7 @@ dropped, and their number is logged.`,
 type nodeRole struct {
 	flags       nodeconfig.Settings
 	config      node.Config // set by Check
-	nodesInFile bool        // no flag or environment variable lists the nodes
+	nodesInFile bool        // true if no flag or environment variable lists the nodes
 }
 
 func (r *nodeRole) Add(s *settings.Settings) {
@@ -102,7 +102,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 		return nil
 	}
 	if c.CheckpointSigner, err = s.Session.Keyring().ReadPrivateKey(c.CheckpointKey); err != nil {
-		c.CheckpointKey = "" // so that r.forecast does not report the same error
+		c.CheckpointKey = "" // clear the setting, so that r.forecast does not repeat this error
 		return errtag.Usagef("checkpoint-key: %w", err)
 	}
 	return nil

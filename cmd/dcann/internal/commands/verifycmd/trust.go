@@ -78,7 +78,8 @@ type logDescription struct {
 func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
 	var old []byte
-	if s.Command.Flags().Changed("from") { // even if empty, such as from an unset shell variable
+	// Load the file even if --from is empty, so that an unset shell variable causes an error.
+	if s.Command.Flags().Changed("from") {
 		file, err := proving.LoadTrustFile(opts.from)
 		if err != nil {
 			return err

@@ -50,7 +50,8 @@ func fitQuorum(file string, log logDescription) (fitted, notice string, _ error)
 	}
 
 	if len(own.Witnesses("")) == 0 {
-		isCosigned := strings.Count(log.checkpoint, "\n— ") > 1 // the first signature is the log's own
+		// The first signature is the log's own, so any further signature is from a witness.
+		isCosigned := strings.Count(log.checkpoint, "\n— ") > 1
 		hasUnknownWitnesses := log.witnesses == "" && isCosigned
 		country := stated.Logs()[0].Country
 		isShared := slices.ContainsFunc(own.Logs(), func(l proof.Log) bool { return l.Country != country })

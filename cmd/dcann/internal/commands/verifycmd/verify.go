@@ -196,7 +196,8 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 		now = sealed
 	}
 	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
-	if err != nil { // b may be too old to contain events that newer bundles prove, so retry without those bundles
+	// Retry without the newer bundles. They may prove events that b is too old to contain.
+	if err != nil {
 		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
@@ -237,7 +238,8 @@ func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	if a.Origin == b.Origin && a.Size >= b.Size { // if b's log were larger, the comparison would need that log's tiles
+	// Compare the logs only if b's is not the larger one. Comparing with a larger log would need its tiles.
+	if a.Origin == b.Origin && a.Size >= b.Size {
 		return b.Extends(a.Checkpoint, nil)
 	}
 	if id := a.wholeHistoryID(); id != "" && id == b.wholeHistoryID() {
@@ -272,7 +274,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	switch {
 	case notGrant == nil:
 		return nil, g, nil
-	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // checked first, since a malformed bundle also contains JWTs
+	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")): // test for JSON first, because a malformed bundle also contains JWTs
 		return nil, nil, notBundle
 	case signed != "":
 		return nil, nil, fmt.Errorf("it is a signed JWT, but not a valid grant: %w", notGrant)

@@ -17,7 +17,7 @@ import (
 type watchOptions struct {
 	session  *program.Session
 	args     []string               // identifiers and lists
-	given    func(flag string) bool // whether the command line has a flag
+	given    func(flag string) bool // reports whether the named flag is on the command line
 	untilNow bool
 
 	// Flags for streaming a registry's log.

@@ -57,7 +57,8 @@ func watchLog(ctx context.Context, opts *watchOptions) error {
 // logOutput prints a registry's changes, and retracts any that a restore has lost.
 type logOutput struct {
 	session *program.Session
-	printed uint64 // the position after the last printed change, even if an earlier run printed it
+	// printed is the position after the last change that this run or an earlier run has printed.
+	printed uint64
 }
 
 // parted tells the user to discard any changes printed after the given cursor, because the registry's log has lost them.

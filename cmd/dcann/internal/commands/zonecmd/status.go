@@ -41,7 +41,8 @@ type finding struct {
 	Detail   string        `json:"detail"`
 	Evidence string        `json:"evidence,omitzero"` // path of a file for "dcann evidence"
 
-	NodeWarnings []string `json:"nodeWarnings,omitempty"` // from /readyz, fetched after a failure; unverified
+	// NodeWarnings are the warnings from the node's /readyz. They are fetched after a failure, and are not verified.
+	NodeWarnings []string `json:"nodeWarnings,omitempty"`
 }
 
 func statusOf(z *federation.Zone, now time.Time) status {
@@ -229,7 +230,8 @@ only for the earlier history of moved passports.`,
 		if f.Zone().Find(code) == nil {
 			return registry.Errorf(registry.NotFound, "the root zone has no country %.8q", code)
 		}
-		if err != nil { // only warn: the file is needed to check evidence against a suspended country
+		// Only warn, because the trust file is also needed to check evidence against a suspended country.
+		if err != nil {
 			s.Say("WARNING: %v", err)
 		}
 

@@ -149,7 +149,7 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 	var digest string
 	note := key.File + ".signed"
 	last, _ := os.ReadFile(note)
-	_, _ = fmt.Sscan(string(last), &version, &digest) // a new key has no .signed file
+	_, _ = fmt.Sscan(string(last), &version, &digest) // ignore errors, because a new key has no .signed file
 	conflicts := p.Version == version && p.Digest(base) != digest
 	if p.Version < version || (conflicts && !instead) {
 		return registry.Errorf(registry.Conflict, "the file %s says that you have signed another proposal, for version %d, "+

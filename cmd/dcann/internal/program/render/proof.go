@@ -18,7 +18,7 @@ import (
 
 // ProofSummary describes what a verified bundle proves, both in structured fields and in sentences.
 type ProofSummary struct {
-	About  string    `json:"about"` // an identifier, a subject, or else the origin
+	About  string    `json:"about"` // an identifier or a subject; the origin if there is neither
 	Origin string    `json:"origin"`
 	Size   int64     `json:"size"`
 	AsOf   wire.Time `json:"asOf"`
@@ -31,7 +31,7 @@ type ProofSummary struct {
 	Record    jsontext.Value     `json:"record,omitzero"` // as signed
 	Strands   []provedStrand     `json:"strands,omitempty"`
 
-	Grant    *grant.Content `json:"grant,omitzero"` // as signed; About is then the grant ID
+	Grant    *grant.Content `json:"grant,omitzero"` // the grant as signed; if it is set, About is the grant's ID
 	Warnings []string       `json:"warnings,omitempty"`
 
 	Proved    []string `json:"proved"`
